@@ -16,13 +16,15 @@ package struct Continuation {
     ///
     /// `latestEpoch`: clients may have seen transactions of this epoch. `endedSessions`: these sessions
     /// end, and their ephemeral znodes with them, at `time` (milliseconds since 1970).
+    /// `reachesAllServers`: as in `Restoration`.
     package init(
         _ place: DataPlace, from snapshot: DataFile, to last: Zxid,
         after latestEpoch: Epoch = .zero,
-        endedSessions: Set<SessionID>, at time: Int64
+        endedSessions: Set<SessionID>, at time: Int64, reachesAllServers: Bool = false
     ) throws {
         var restoration = try Restoration(place, from: snapshot, through: last)
         restoration.latestEpoch = latestEpoch
+        restoration.reachesAllServers = reachesAllServers
         self.restoration = restoration
         self.endedSessions = endedSessions
         self.time = time

@@ -30,6 +30,12 @@ package struct Restoration {
     package private(set) var damage: [StorageError] = []
     /// The latest epoch that clients may have seen, if the files do not show it.
     package var latestEpoch = Epoch.zero
+    /// Whether this program gives the history to all servers of the ensemble.
+    ///
+    /// Only then may the epoch depend on the clock. Otherwise the user may type the command once on
+    /// each host. A server with a later epoch than the others would not join them, and would win their
+    /// next election without their writes.
+    package var reachesAllServers = false
 
     let place: DataPlace
     /// The sessions with ephemeral znodes in the snapshot, if it has a part of later transactions.
@@ -272,7 +278,7 @@ package struct Restoration {
             }
         }
         let known = max(max(end, target).epoch, latestEpoch)
-        let epoch = Epoch(restoringAfter: known, at: time)
+        let epoch = Epoch(restoringAfter: known, at: reachesAllServers ? time : 0)
         var log = TransactionLog(in: directories.logs, of: fileSystem)
         var scan = try LogScan(place.logs, from: snapshot.zxid.next, in: place.fileSystem)
         var size = 0

@@ -3,6 +3,7 @@ import json
 import os
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -138,7 +139,10 @@ def test_restored_servers_keep_the_members_of_their_own_files(kind, make_ensembl
         aviary.do("down")
         new = make_ensemble([kind] * 3, config={"reconfigEnabled": "true", "standaloneEnabled": "false"})
         for server in new:
+            # As on three hosts, one after the other: in different seconds.
+            time.sleep(1)
             aviary.do("restore", tmp_path / "home" / "orders" / "2" / "data", "--into", server.data)
+        assert len({(server.data / "version-2/currentEpoch").read_text() for server in new}) == 1
         new.start().wait_ready()
         client = clients.kazoo(new.addresses)
         assert client.get("/kept")[0] == b"1"

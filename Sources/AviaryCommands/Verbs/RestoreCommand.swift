@@ -202,6 +202,7 @@ struct RestoreCommand: AsyncParsableCommand {
             let epochs = found.servers.compactMap(\.currentEpoch).compactMap { Int32(exactly: $0) }
             var restoration = restoration
             restoration.latestEpoch = max(restoration.latestEpoch, Epoch(epochs.max() ?? 0))
+            restoration.reachesAllServers = true
             try found.restore(keepingFormerAs: former) { directories, fileSystem in
                 try restoration.write(to: directories, in: fileSystem, at: now)
             }
