@@ -146,7 +146,9 @@ package struct LostMajority: Equatable, Sendable {
         guard let attempt, attempt.latestEpoch > .zero else { return nil }
         var former = self
         former.remains.removeAll(where: attempt.hasWritten)
-        guard isServing || former.isWhole else { return nil }
+        // Disks can come back from older images. Then they lack what the recovery has kept.
+        let hasAll = former.source.map { former.remains[$0].last >= attempt.bill.last } ?? false
+        guard isServing || (former.isWhole && hasAll) else { return nil }
         return remains.filter(attempt.hasWritten).compactMap(\.server).sorted()
     }
 

@@ -261,6 +261,27 @@ def test_an_interrupted_recovery_is_undone_if_the_lost_servers_come_back(aviary,
     assert len(aviary.servers()) == 4 and not (aviary.home / "5").exists()
 
 
+def test_a_disk_that_stays_lost_does_not_prevent_the_undo(aviary, kazoo):
+    aviary.do("up", "--detach", "--ensemble", "orders", "-n", "5")
+    kazoo(aviary.addresses()).create("/kept", b"1")
+    aviary.do("wait", "--for", "synced")
+    copies = crash(aviary, 3, 4, 5)
+    # Server 1 gets its new data, and server 2 does not.
+    identity = aviary.home / "2/data/identity"
+    former = identity.read_bytes()
+    obstacle = aviary.home / "2/data/identity.tmp/full"
+    obstacle.mkdir(parents=True)
+    assert aviary("recover", "--lost", "3,4,5", "--accept-loss")[0] and (aviary.home / "1/data/before-recovery-1").exists()
+    assert identity.read_bytes() == former
+    shutil.rmtree(obstacle.parent)
+    for number, copy in zip("34", copies):
+        shutil.copytree(copy / "data", aviary.home / number / "data")
+    code, _, err = aviary("recover")
+    assert code == 1 and "was undone" in err and "aviary replace 5" in err, err
+    aviary("up", "--detach", "--ensemble", "orders")
+    assert kazoo(aviary.addresses()).get("/kept")[0] == b"1"
+
+
 @pytest.mark.parametrize("kind", ["aviary", "apache"])
 def test_servers_that_something_else_starts_get_new_directories(kind, make_ensemble, make_server, tmp_path):
     ensemble = make_ensemble([kind] * 3).start().wait_ready()

@@ -182,6 +182,9 @@ func `after an interruption, the first bill counts`(voters: [Int]) throws {
     let (new, others) = (disk(1, 1004, (1004, 3)), [disk(2, 6, (6, 2)), disk(3, 6, (6, 2))])
     disaster.remains = [new] + others
     #expect(refusal(disaster, without: ids(2, 3)) == .returned(replaced: [ServerID(1)]))
+    // Old images of their disks lack what server 1 had.
+    disaster.remains = [new, disk(2, 4, (4, 5)), disk(3, 4, (4, 5))]
+    #expect(try disaster.bill(without: []).isRepeated)
     // One of them is no majority.
     disaster.remains = [new, others[0]]
     #expect(try disaster.bill(without: ids(3)).isRepeated)

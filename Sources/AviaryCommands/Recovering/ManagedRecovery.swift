@@ -216,8 +216,13 @@ struct ManagedRecovery {
                         + "host is back: aviary replace \(id)")
                 continue
             }
-            try DataSwitch(files).withdraw(
-                to: folder.identity, hasNewHistory: replaced.contains(id))
+            let hasNewHistory = replaced.contains(id)
+            do {
+                try DataSwitch(files).withdraw(to: folder.identity, hasNewHistory: hasNewHistory)
+            } catch  where !hasNewHistory {
+                // One disk that is still lost must not stop a majority.
+                Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
+            }
         }
         try putSuccessorsAside()
         try folder.forgetNextIdentity()
@@ -250,7 +255,7 @@ struct ManagedRecovery {
         let history = try Continuation(
             source.place, from: snapshot, to: best.last, after: finding.disks.latestEpoch,
             endedSessions: bill.endsSessions ? best.sessions : [],
-            at: Int64(MachineProbe.time * 1000))
+            at: Int64(MachineProbe.time * 1000), reachesAllServers: true)
         // The steps of an interrupted change are for members that are gone.
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()
