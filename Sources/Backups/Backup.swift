@@ -244,6 +244,7 @@ package final class Backup {
 
     private func upkeep(_ now: Double, _ wall: Int64) {
         for damage in auditor.takeDamage() { replace(damage) }
+        if let damage = stream?.damage { leave(damage) }
         auditor.run()
         if now >= nextCopy, hasBegun, let part = try? files.part {
             nextCopy = now + Backup.copyPause
@@ -334,6 +335,18 @@ package final class Backup {
             problem = String(describing: error)
             auditor.postpone(damage)
         }
+    }
+
+    /// Begins the next part if the stream waits for one.
+    ///
+    /// The auditor reads a file once, so it misses damage that comes later.
+    private func leave(_ damage: BackupStream.Damage) {
+        do {
+            guard try damage.part == files.part else { return }
+            try beginPart()
+            name(damage.error)
+            observer.stop()
+        } catch { problem = String(describing: error) }
     }
 
     /// Gives a damaged snapshot a name that no reader of the backup looks for.

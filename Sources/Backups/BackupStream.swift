@@ -9,6 +9,14 @@ package struct BackupStream {
     private static let pieceSize = 1 << 20
     private static let logSizeMax = 4 << 20
 
+    /// Damage that ends the stream of a part.
+    package struct Damage: Sendable {
+        /// The data directory of the part.
+        package let part: String
+        /// What is wrong with its log.
+        package let error: StorageError
+    }
+
     /// A snapshot that is being sent.
     private struct Sending {
         let file: any FileHandle
@@ -24,10 +32,10 @@ package struct BackupStream {
     private var number = 0
     private var snapshot: Sending?
     private var log: LogFollower?
-    /// Whether the log cannot be read any further.
+    /// Why the log cannot be read any further; nil if it can.
     ///
     /// What the ensemble has after the damage comes with the next part.
-    private var isDamaged = false
+    package private(set) var damage: Damage?
     private var clients = ClientStream()
 
     /// Where the stream goes on; nil before the first snapshot.
@@ -65,13 +73,13 @@ package struct BackupStream {
             snapshot = nil
             return piece + TarHeader.padding(after: sending.size)
         }
-        if var follower = log, !isDamaged {
+        if var follower = log, damage == nil {
             let entries: [LogEntry]
             do throws(StorageError) {
                 entries = try follower.next(bytesMax: BackupStream.logSizeMax)
             } catch {
                 guard error.code == .damaged else { throw error }
-                isDamaged = true
+                damage = Damage(part: place(number), error: error)
                 return try beginPart(now)
             }
             log = follower
@@ -125,13 +133,12 @@ package struct BackupStream {
         guard let since = BackupFolder.since(place(part), in: fileSystem) else { return [] }
         let handle = try fileSystem.open(file.path, .read)
         let size = try handle.size()
-        let until = number == 0 ? nil : BackupFolder.until(place(number), in: fileSystem)
-        let end = until.map { Array("\(HistoryText.time($0))\n".utf8) }
+        let end = try completeUntil().map { Array("\(HistoryText.time($0))\n".utf8) }
             .map { self.file("until", $0, now) }
         number = part
         clients = ClientStream()
         snapshot = Sending(file: handle, size: size)
-        isDamaged = false
+        damage = nil
         log = LogFollower(
             after: file.zxid, in: file.directory, of: fileSystem)
         let written = FileChange.nanoseconds(file.path).map { $0 / 1_000_000 } ?? now
@@ -139,6 +146,19 @@ package struct BackupStream {
             time: max(since.time, written), zxid: max(since.zxid, file.zxid))
         return (end ?? []) + self.file("since", Array(beginning.text.utf8), now)
             + TarHeader.make(name: name("version-2/\(file.name)"), size: size, time: now / 1000)
+    }
+
+    /// Returns up to when the stream has everything of the part that it leaves; nil if that is unknown.
+    ///
+    /// The logs in the stream are sound also if damage has cut them. Only the lack of this time tells a
+    /// restore that later moments are missing.
+    private func completeUntil() throws(StorageError) -> Int64? {
+        guard number > 0, damage == nil else { return nil }
+        let folder = try BackupFolder(path, in: fileSystem)
+        let parts = folder.parts.drop { $0.number < number }
+        guard let part = parts.first, part.number == number, let next = parts.dropFirst().first
+        else { return nil }
+        return try folder.gap(between: part, next).isDamaged ? nil : part.until
     }
 
     private func name(_ file: String) -> String {

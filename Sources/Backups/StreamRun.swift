@@ -22,6 +22,7 @@ final class StreamRun: Sendable {
         /// Since when the command has read nothing, in seconds of the monotonic clock; nil if it reads.
         var silentSince: Double?
         var isSilenceTold = false
+        var damage: BackupStream.Damage?
         var complaint: String?
         var failure: String?
     }
@@ -54,6 +55,8 @@ final class StreamRun: Sendable {
     var position: KeepRule.Position? { state.withLock { $0.position } }
     /// What the user should know about the command; nil if it reads.
     var complaint: String? { state.withLock { $0.complaint } }
+    /// The damage at which the stream waits for the next part; nil if there is none.
+    var damage: BackupStream.Damage? { state.withLock { $0.damage } }
     /// Why the command is not started again; nil if it is.
     var failure: String? { state.withLock { $0.failure } }
     /// Whether the command has ended and does not start again.
@@ -133,6 +136,7 @@ final class StreamRun: Sendable {
                 return "the stream has ended, because \(error.path) \(error.message)"
             }
             if let position = stream.position { note(position) }
+            state.withLock { [damage = stream.damage] in $0.damage = damage }
             guard send(bytes, to: program) else { break }
             guard bytes.isEmpty else { continue }
             if isLast {

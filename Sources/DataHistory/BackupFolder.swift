@@ -67,7 +67,7 @@ package struct BackupFolder {
         /// Its time by the clock of the backup; nil if unknown.
         package let begun: Int64?
         /// Whether the first part has damage, which can hide transactions.
-        let isDamaged: Bool
+        package let isDamaged: Bool
     }
 
     private static let prefix = "history-"

@@ -279,6 +279,36 @@ func `a moment is found in its part, and no gap is bridged`(
         ])
 }
 
+@Test(arguments: [nil, 0, 1] as [Int?])
+func `a stream does not call a damaged part complete`(damaged: Int?) throws {
+    let disk = BackupDisk()
+    try disk.snapshot(1, 1)
+    try disk.begin(1, at: 1)
+    try disk.log(1, 2...20)
+    try disk.log(1, 21...40)
+    let part = BackupFolder.place(1, in: disk.path)
+    if let damaged {
+        let log = try DataPlace(at: part, in: disk.fileSystem).logs[damaged]
+        let file = try disk.fileSystem.open(log.path, .update)
+        let byte = try file.read(at: 600, count: 1)[0]
+        try file.write([byte ^ 1].rawSpan, at: 600)
+    }
+    var stream = BackupStream(disk.path, in: disk.fileSystem)
+    while try !stream.next(now: 7000).isEmpty {}
+    // What lies before the damage is sent.
+    let last = try #require(stream.position?.zxid.rawValue)
+    #expect((damaged.map { [3..<20, 22..<40][$0] } ?? 40..<41).contains(last))
+    #expect(stream.damage?.part == (damaged == 0 ? part : nil))
+    try BackupFolder.end(part, at: 60_000, in: disk.fileSystem)
+    try disk.snapshot(2, 70)
+    try disk.begin(2, at: 70)
+    let name = try stream.next(now: 7000).prefix { $0 != 0 }
+    #expect(
+        String(decoding: name, as: UTF8.self)
+            == (damaged == nil ? "history-1/until" : "history-2/since"))
+    #expect(stream.damage == nil)
+}
+
 @Test func `a later stream leaves no gap after the former one`() throws {
     let disk = BackupDisk()
     for (part, first) in [(1, 1), (2, 20), (3, 40)] as [(Int, Int64)] {

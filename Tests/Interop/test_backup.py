@@ -176,6 +176,33 @@ def test_a_command_gets_a_stream_that_unpacks_as_a_backup(make_ensemble, make_se
     clients.let_go(reader)
 
 
+def test_a_stream_goes_on_after_damage_in_a_log_that_was_read_back(make_ensemble, make_server, backup, tmp_path):
+    ensemble, aviary = make_ensemble(1, config={"standaloneEnabled": "false"}).start().wait_ready(), Launcher(tmp_path)
+    copy, client = backup("--server", ensemble.addresses), clients.kazoo(ensemble.addresses)
+    copy.has(client.create("/a", include_data=True)[1].czxid)
+    copy.has(max(client.set("/a", b"value %d." % number).mzxid for number in range(20)))
+    stream, folder, go = tmp_path / "stream.tar", tmp_path / "unpacked", tmp_path / "go"
+    # After a restart, the observer begins another log. The first command ends when the test says so.
+    copy.stop().start("--command", f"if [ -e {go} ]; then cat >{stream}; else until [ -e {go} ]; do sleep 0.1; done; fi")
+    copy.has(client.set("/a", b"later").mzxid)
+    [log] = [each for each in copy.folder.glob("history-1/version-2/log.*") if b"value 10." in each.read_bytes()]
+    eventually(lambda: (copy.folder / "history-1/checked").read_text().split()[1] == f"0x{log.suffix[1:]}")
+    with open(log, "r+b") as file:
+        file.seek(log.read_bytes().index(b"value 10."))
+        file.write(b"V")
+    go.touch()
+    eventually(lambda: (copy.folder / "history-2/since").exists(), 60, "the next part")
+    copy.has(client.set("/a", b"last").mzxid)
+    clients.let_go(client)
+    assert f"{log} is damaged" in copy.stop().said
+    folder.mkdir()
+    subprocess.run(["tar", "-xf", stream, "-C", folder], check=True)
+    assert not (folder / "history-1/until").exists()
+    reader = restored(aviary, make_server, folder, None, 0)
+    assert reader.get("/a")[0] == b"last"
+    clients.let_go(reader)
+
+
 def test_a_command_that_reads_nothing_does_not_stop_the_backup(make_ensemble, backup):
     ensemble = make_ensemble(1, config={"standaloneEnabled": "false"}).start().wait_ready()
     client = clients.kazoo(ensemble.addresses)

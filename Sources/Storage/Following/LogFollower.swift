@@ -39,6 +39,8 @@ package struct LogFollower: Sendable {
                 next.zxid <= last.next
                 || next.zxid.epoch > last.epoch && next.zxid.counter <= 1
             guard isNext else {
+                // What lies before the damage is sound. The next call finds the damage again.
+                guard entries.isEmpty else { return entries }
                 throw StorageError(
                     .damaged, "ends after \(last), and \(next.name) comes next", path: present.path,
                     offset: offset)
