@@ -1,4 +1,5 @@
 """`aviary lock` and `aviary elect`: commands that run on one host at a time, whatever happens to the processes around them."""
+import contextlib
 import os
 import pathlib
 import pty
@@ -304,6 +305,27 @@ def test_an_election_ends_with_its_terminal(terminal, tmp_path):
     # A process that has ended stays until its parent looks at it.
     status = pathlib.Path(f"/proc/{verb}/stat")
     eventually(lambda: not status.exists() or ") Z" in status.read_text(), 30, "the end of the verb")
+
+
+def test_a_candidate_in_the_background_outlives_its_terminal(terminal, tmp_path):
+    """Ctrl-Z, bg, disown and a logout. If the command ends later, it starts again."""
+    log, verb = tmp_path / "log", tmp_path / "verb"
+    command = f"echo $$ >>{log}; echo begun; exec sleep 60 >/dev/null 2>&1"
+    enter, awaits, code = terminal(
+        f"""set -m; "$AVIARY" elect job -server "$SERVER" -- sh -c '{command}'; jobs -p >{verb}; bg; disown; echo left; read""", script=True)
+    awaits(b"begun")
+    enter(b"\x1a")
+    awaits(b"left")
+    try:
+        first = int(log.read_text())
+        eventually(lambda: ") T" not in pathlib.Path(f"/proc/{first}/stat").read_text(), 30, "the command in the background")
+        enter(b"\n")
+        code()
+        os.kill(first, signal.SIGTERM)
+        eventually(lambda: len(log.read_text().split()) > 1, 30, "the next start of the command")
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(int(verb.read_text()), signal.SIGTERM)
 
 
 def test_a_reload_keeps_a_candidate(begin, kazoo, server, tmp_path):

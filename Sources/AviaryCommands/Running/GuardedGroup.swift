@@ -234,6 +234,8 @@ final class GuardedGroup: Sendable {
                 case .stopped(let number):
                     if [SIGTSTP, SIGTTIN, SIGTTOU].contains(number) {
                         paused(group, by: number, terminal)
+                        // After `bg`, the command may outlive the terminal.
+                        isInForeground = terminal?.owner == group
                     }
                 case .ended(let status):
                     let ending = ProcessEnding(waitStatus: status)
