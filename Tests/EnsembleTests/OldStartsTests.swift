@@ -249,6 +249,7 @@ import Testing
         let crontab = URL(fileURLWithPath: root + "/etc/cron.d/zk")
         try old.write(to: crontab)
         #expect(starts.survey().problems.map { $0.contains("not in UTF-8") } == [true])
+        #expect(starts.survey().isBlocked && !survey.isBlocked)
         try starts.disable(for: nil) { _ in "" }
         #expect(try Data(contentsOf: crontab) == old)
         try Data(job.utf8).write(to: crontab)

@@ -32,6 +32,8 @@ struct OldStarts {
         var notes: [String] = []
         /// What prevents a takeover, each with the words to type.
         var problems: [String] = []
+        /// Whether one of the problems is certain, so that the operator cannot accept it.
+        var isBlocked = false
         /// Whether something starts Aviary at each boot from then on.
         var hasSuccessor = false
     }
@@ -94,6 +96,7 @@ struct OldStarts {
                         "\(place) may start the old server again, or does more than that: \(line)\n"
                             + OldStarts.question(remedy))
                 } else if !table.isWhole {
+                    survey.isBlocked = true
                     survey.problems.append(
                         "\(place) starts the old server again, and aviary cannot change a file that is "
                             + "not in UTF-8: \(line)\n"
@@ -103,6 +106,7 @@ struct OldStarts {
                     if server?.line(of: user, logging: "") != nil { survey.hasSuccessor = true }
                     survey.notes.append("until the way back, \(place) is out of use: \(line)")
                 } else {
+                    survey.isBlocked = true
                     survey.problems.append(
                         "\(place) starts the old server again, and only root can change it: \(line)\n"
                             + "As root, \(remedy)")

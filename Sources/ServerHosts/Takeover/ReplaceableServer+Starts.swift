@@ -40,7 +40,7 @@ extension ReplaceableServer {
         let survey = wanted == .aviary ? starts.survey() : OldStarts.Survey()
         let problems =
             [starter?.problem].compactMap(\.self) + loops.map(\.problem) + survey.problems
-        guard problems.isEmpty || areAccepted else {
+        guard problems.isEmpty || (areAccepted && !survey.isBlocked) else {
             throw EnsembleError(problems.joined(separator: "\n"))
         }
         let file = ShellWord.quoted(configuration)
@@ -58,9 +58,18 @@ extension ReplaceableServer {
         guard !survey.hasSuccessor else { return survey.notes }
         let program = try InstalledProgram().path
         // The server must not hold up the script, and keeps its user, its options and its log.
-        let line = starts.server?.successor(program, configuration).line(
-            of: "root", logging: TakeoverRecord.path(place.port) + ".log")
-        let command = line ?? "\(ShellWord.quoted(program)) server \(file) </dev/null &"
-        return survey.notes + [advice + "that start from now on: \(command)"]
+        let server = starts.server?.successor(program, configuration)
+        let log = TakeoverRecord.path(place.port) + ".log"
+        let command =
+            server?.line(of: "root", logging: log)
+            ?? "\(ShellWord.quoted(program)) server \(file) </dev/null &"
+        var notes = survey.notes + [advice + "that start from now on: \(command)"]
+        // Only root may change the user.
+        if let server, server.user != 0, let owner = server.ownerNames?.name,
+            let line = server.line(of: owner, logging: log)
+        {
+            notes.append("if that script runs as \(owner) and not as root, use this line: \(line)")
+        }
+        return notes
     }
 }

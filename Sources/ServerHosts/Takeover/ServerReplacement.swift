@@ -104,8 +104,8 @@ package struct ServerReplacement: Equatable {
         let name = ServerReplacement.unit(at: port)
         guard product == .aviary else {
             notes = [
-                "If other services run these servers there, change the names. If the server came from "
-                    + "Debian's package zookeeperd, type this instead: apt install zookeeperd"
+                "If other services run these servers there, change the names. If Aviary's Debian "
+                    + "package has replaced zookeeperd, type this instead: apt install zookeeperd"
             ]
             lines = ["systemctl disable --now \(name) && systemctl enable --now zookeeper"]
             return
