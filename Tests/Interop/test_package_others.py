@@ -26,6 +26,8 @@ ls -l /var/lib/zookeeper
 """
 # A process like that of a server of the launcher.
 LAUNCHED = "mkdir -p /srv/b; cp /bin/bash /srv/b/aviary-1; echo 'sleep 60; :' >/srv/b/server; (cd /srv/b; exec ./aviary-1 server zoo.cfg) & sleep 0.2"
+# The package `zookeeper` without `zookeeperd`.
+SHELL_OF_DEBIAN = "mkdir -p /etc/zookeeper/conf_example; touch /etc/zookeeper/conf_example/zoo.cfg"
 OWN_USER = "useradd --system --comment ZooKeeper --home-dir /var/lib/zookeeper --shell /bin/false zookeeper"
 
 
@@ -36,11 +38,13 @@ OWN_USER = "useradd --system --comment ZooKeeper --home-dir /var/lib/zookeeper -
     ("""printf 'ExecStart="/var/lib/aviary/bin/aviary-13-1-2" server "/srv/1/zoo.cfg"' >/etc/systemd/system/aviary-orders-1.service""",
      "/etc/systemd/system/aviary-orders-1.service"),
     (LAUNCHED, "process "),
+    (f"{SHELL_OF_DEBIAN}; {LAUNCHED}", "process "),
     ("bash -c 'exec -a org.apache.zookeeper.server.quorum.QuorumPeerMain sleep 60' & sleep 0.2", "process "),
     ("echo 1 >/var/lib/zookeeper/myid", "/var/lib/zookeeper"),
     (f"{OWN_USER}; chown daemon /var/lib/zookeeper", "/var/lib/zookeeper"),
     ("mkdir -p /etc/zookeeper/conf /srv/zk/version-2; echo dataDir=/srv/zk >/etc/zookeeper/conf/zoo.cfg", "/srv/zk"),
-], ids=["unit", "unit-of-another-name", "cron", "launcher", "process-of-launcher", "process", "data", "owner", "data-elsewhere"])
+], ids=["unit", "unit-of-another-name", "cron", "launcher", "process-of-launcher", "launcher-beside-debians-shell", "process",
+        "data", "owner", "data-elsewhere"])
 def test_another_zookeeper_is_found_and_named(before, found):
     shown = cleanroom.run(INSTALL % before, PACKAGE / "debian", pathlib.Path("/"))
     assert f"aviary: this machine has another ZooKeeper ({found}" in shown and "type their addresses: aviary takeover " in shown
@@ -53,7 +57,7 @@ def test_another_zookeeper_is_found_and_named(before, found):
     f"{OWN_USER}; echo 1 >/var/lib/zookeeper/myid; chown zookeeper /var/lib/zookeeper",
     "mkdir -p /etc/zookeeper/conf_example /var/lib/zookeeper/version-2; touch /etc/zookeeper/conf_example/zoo.cfg",
     # An ensemble that the user has tried Aviary with.
-    "mkdir -p /etc/zookeeper/conf_example; touch /etc/zookeeper/conf_example/zoo.cfg; " + LAUNCHED,
+    f"{SHELL_OF_DEBIAN}; touch /etc/init.d/zookeeper; {LAUNCHED}",
     "mkdir -p /etc/zookeeper/conf; echo dataDir=/srv/empty >/etc/zookeeper/conf/zoo.cfg",
 ], ids=["nothing", "ours", "of-debian", "of-debian-beside-a-trial", "only-settings"])
 def test_data_of_debian_or_of_this_package_are_taken_over(before):
