@@ -52,6 +52,7 @@ system_packages() {
     [ "$(uname)" != Linux ] || [ -e /usr/sbin/tc ] || [ -e /sbin/tc ] || missing+=(iproute2)
     # The clean system on which packages are tested.
     [ "$(uname)" != Linux ] || [ -e /usr/sbin/debootstrap ] || missing+=(debootstrap)
+    [ "$(uname)" != Linux ] || command -v valgrind >/dev/null || missing+=(valgrind binutils)
     python3 -c 'import venv, ensurepip' 2>/dev/null || missing+=(python3 python3-venv)
     [ ${#missing[@]} = 0 ] && return
     echo "setup: installing ${missing[*]}"

@@ -77,6 +77,8 @@ class Server:
         self.properties = list(properties)
         # Words before the command line, for example to run the server in a network namespace.
         self.prefix = []
+        # The words that stand for the binary under test, if they are not its path.
+        self.program = None
         self.environment = {}
         self.process = None
         self.starts = 0
@@ -103,7 +105,7 @@ class Server:
     def start(self):
         assert self.process is None, f"{self} runs already"
         if self.kind == "aviary":
-            command = [places.aviary_binary(), "server", str(self.cfg)]
+            command = [*(self.program or [places.aviary_binary()]), "server", str(self.cfg)]
         else:
             command = java_command(self.kind, self.folder, self.log_path,
                                    "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.cfg,
