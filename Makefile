@@ -90,12 +90,14 @@ load: build ## many sessions, znodes and watches, and clients that behave badly,
 	Tests/Interop/setup.sh
 	LOAD=real AVIARY_BIN=$(AVIARY) .build-interop/venv/bin/pytest Tests/Interop/test_load.py $(PYTEST)
 
-mutants: libyaml ## known mistakes brought in on purpose, and who notices them
+mutable: libyaml
 	$(SIMULATOR) -Xswiftc -DMUTANTS --scratch-path .build/mutants
+
+mutants: mutable ## known mistakes brought in on purpose, and who notices them
 	Tests/mutants.py .build/mutants/release/simulate
 
 bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='--check', or BENCH='writes single'
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libyaml build package up test test-all lint unit interop reference conformance simulator simulate same torture load mutants fuzz bench
+.PHONY: help libyaml build package up test test-all lint unit interop reference conformance simulator simulate same torture load mutable mutants fuzz bench

@@ -147,14 +147,17 @@ def stages(part: str) -> list[Stage]:
     # SwiftPM does one thing at a time.
     found.append(Stage("binary", lambda: [] if quick else release, ("build",) if quick else ("unit tests",)))
     if not quick:
-        simulate = str(BUILD / "debug" / "simulate")
+        # A release of the simulator is several times as fast. Its build pays for all mutants and seeds, but not for a tenth.
+        simulate = str(ROOT / ".build" / "mutants" / "release" / "simulate" if part == "all" else BUILD / "debug" / "simulate")
+        found.append(Stage("simulator", lambda: [plain("nice", "make", "mutable")] if part == "all" else [], ("binary",)))
         turn, count = (1, 1) if part == "all" else map(int, part.split("/"))
         seeds = SEEDS // count
         first = 1 + (turn - 1) * seeds
-        found.append(Stage("mutants", lambda: [plain("Tests/mutants.py", "--verdict", simulate, "400", *mutants(simulate)[turn - 1::count])], ("binary",)))
+        hunt = ("nice", "Tests/mutants.py", "--verdict", simulate, "400")
+        found.append(Stage("mutants", lambda: [plain(*hunt, *mutants(simulate)[turn - 1::count])], ("simulator",)))
         # The unit tests simulate the recipes.
         kinds = ("--peers", "--ensemble", "--planned")
-        found.append(Stage("seeds", lambda: [plain(simulate, *kinds, "--first", str(first), "--seeds", str(seeds))], ("mutants",)))
+        found.append(Stage("seeds", lambda: [plain("nice", simulate, *kinds, "--first", str(first), "--seeds", str(seeds))], ("mutants",)))
     return found
 
 
