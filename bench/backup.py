@@ -2,19 +2,23 @@
 """What a running backup costs an ensemble, beside what one more observer costs it.
 
 Three servers get the same writes in turns: while nothing else runs, while an observer runs, and while `aviary backup` runs. Prints
-the medians: the processor time of the three servers for each write, and the writes a second.
+the medians: the processor time of the three servers for each write, and the writes a second. Then it prints how long the backup
+needs under that load until its status.json names an acknowledged write.
 
     bench/backup.py [--rounds 7] [--seconds 3]
 """
 from __future__ import annotations
 
 import argparse
+import concurrent.futures
+import json
 import pathlib
 import signal
 import statistics
 import subprocess
 import sys
 import tempfile
+import time
 
 from peers import load
 
@@ -34,12 +38,26 @@ def measure(ensemble: Ensemble, seconds: float) -> tuple[float, float]:
     return found["server_cpu_us_per_op"], found["ops_per_s"]
 
 
+def delays(ensemble: Ensemble, status: pathlib.Path, seconds: float) -> list[float]:
+    """Returns for some writes under load the seconds from the commit until the status of the backup names them."""
+    found = []
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        leader = ensemble.leader()
+        running = pool.submit(measure, ensemble, seconds)
+        while not running.done():
+            begun, zxid = time.monotonic(), leader.zxid()
+            eventually(lambda: int(json.loads(status.read_text())["zxid"], 16) >= zxid, 60, "the write in the backup", every=0.01)
+            found.append(time.monotonic() - begun)
+    return found
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=7)
     parser.add_argument("--seconds", type=float, default=3)
     options = parser.parse_args()
     found: dict[str, list[tuple[float, float]]] = {kind: [] for kind in KINDS}
+    late: list[float] = []
     with tempfile.TemporaryDirectory(prefix="aviary-bench-") as name:
         folder = pathlib.Path(name)
         ensemble = Ensemble(folder, ["aviary"] * 4, observers=(4,))
@@ -61,6 +79,7 @@ def main() -> int:
                     if kind == "observer":
                         ensemble[4].stop()
                     if backup:
+                        late += delays(ensemble, folder / f"backup-{turn}" / "status.json", options.seconds)
                         backup.send_signal(signal.SIGTERM)
                         backup.wait()
         finally:
@@ -68,6 +87,7 @@ def main() -> int:
     for kind, values in found.items():
         cost, rate = (statistics.median(each) for each in zip(*values, strict=True))
         print(f"{kind:10} {cost:7.1f} µs of the three servers for each write   {rate:9,.0f} writes a second")
+    print(f"the backup is {statistics.median(late):.2f} s behind, at most {max(late):.2f} s")
     return 0
 
 
