@@ -146,10 +146,19 @@ package struct LostMajority: Equatable, Sendable {
         guard let attempt, attempt.latestEpoch > .zero else { return nil }
         var former = self
         former.remains.removeAll(where: attempt.hasWritten)
-        // Disks can come back from older images. Then they lack what the recovery has kept.
-        let hasAll = former.source.map { former.remains[$0].last >= attempt.bill.last } ?? false
-        guard isServing || (former.isWhole && hasAll) else { return nil }
+        guard isServing || (former.isWhole && !former.canElect(without: attempt.bill.last)) else {
+            return nil
+        }
         return remains.filter(attempt.hasWritten).compactMap(\.server).sorted()
+    }
+
+    /// Returns whether servers that lack a transaction are a majority.
+    ///
+    /// Disks can come back from older images. A backup that has the transaction does not vote.
+    private func canElect(without zxid: Zxid) -> Bool {
+        guard let source else { return false }
+        let behind = Set(remains.filter { $0.last < zxid }.compactMap(\.server))
+        return governing(after: remains[source]).contains { isQuorum(behind, of: $0) }
     }
 
     /// All members that any server knows, ascending.

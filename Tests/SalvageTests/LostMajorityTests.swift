@@ -185,6 +185,12 @@ func `after an interruption, the first bill counts`(voters: [Int]) throws {
     // Old images of their disks lack what server 1 had.
     disaster.remains = [new, disk(2, 4, (4, 5)), disk(3, 4, (4, 5))]
     #expect(try disaster.bill(without: []).isRepeated)
+    // A backup has it, but does not vote.
+    disaster.remains.append(disk(nil, nil, (4, 9)))
+    #expect(try disaster.bill(without: []).isRepeated)
+    // Every majority has a server with all writes.
+    disaster.remains = [new, disk(2, 4, (4, 5)), disk(3, 4, (4, 12))]
+    #expect(refusal(disaster, without: []) == .returned(replaced: [ServerID(1)]))
     // One of them is no majority.
     disaster.remains = [new, others[0]]
     #expect(try disaster.bill(without: ids(3)).isRepeated)
