@@ -250,6 +250,24 @@ func `a moment is found in its part, and no gap is bridged`(
     #expect(throws: StorageError.self) { try follower.next(bytesMax: 1000) }
 }
 
+@Test(arguments: [false, true])
+func `a new epoch hides no damage from a follower`(isDamaged: Bool) throws {
+    let disk = BackupDisk()
+    let later = Zxid(epoch: Epoch(1), counter: 1).rawValue
+    try disk.log(1, 1...20)
+    try disk.log(1, later...later)
+    if isDamaged {
+        let file = try disk.fileSystem.open(disk.directory(1) + "/log.1", .update)
+        let byte = try file.read(at: 600, count: 1)[0]
+        try file.write([byte ^ 1].rawSpan, at: 600)
+    }
+    var follower = LogFollower(after: .zero, in: try disk.directory(1), of: disk.fileSystem)
+    let count = try follower.next(bytesMax: 1 << 20).count
+    #expect(isDamaged ? (1..<20).contains(count) : count == 20)
+    let rest = try? follower.next(bytesMax: 1 << 20)
+    #expect(rest?.map(\.zxid.rawValue) == (isDamaged ? nil : [later]))
+}
+
 @Test func `the stream is a tar with a snapshot and logs`() throws {
     let disk = BackupDisk()
     try disk.snapshot(1, 1)
@@ -295,10 +313,12 @@ func `a stream does not call a damaged part complete`(damaged: Int?) throws {
     }
     var stream = BackupStream(disk.path, in: disk.fileSystem)
     while try !stream.next(now: 7000).isEmpty {}
+    // At the first look, the observer could be writing that record.
+    #expect(try stream.next(now: 7000).isEmpty)
     // What lies before the damage is sent.
     let last = try #require(stream.position?.zxid.rawValue)
     #expect((damaged.map { [3..<20, 22..<40][$0] } ?? 40..<41).contains(last))
-    #expect(stream.damage?.part == (damaged == 0 ? part : nil))
+    #expect(stream.damage?.part == (damaged == nil ? nil : part))
     try BackupFolder.end(part, at: 60_000, in: disk.fileSystem)
     try disk.snapshot(2, 70)
     try disk.begin(2, at: 70)

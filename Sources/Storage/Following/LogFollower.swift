@@ -3,12 +3,27 @@ package import AviaryRecords
 
 /// Reads a log that a server is writing, and goes on where the last look has ended.
 package struct LogFollower: Sendable {
+    /// Why a look at a file has ended.
+    private enum Ending {
+        case enough
+        case clean
+        /// At damage, at what a crash has left, or at a record that the server is writing.
+        case unreadable
+    }
+
+    /// How many looks in a row end at the same unreadable place between two checks of the whole file.
+    ///
+    /// The first check comes with the second look, when a write has had its time.
+    private static let stallsPerCheck = 40
+
     private let directory: String
     private let fileSystem: any FileSystem
     /// The last transaction that was returned; before the first, the one after which it begins.
     package private(set) var last: Zxid
     private var file: DataFile?
     private var offset: Int64 = 0
+    /// How many looks in a row have found only an unreadable record.
+    private var stalls = 0
 
     /// Begins after a transaction.
     package init(after last: Zxid, in directory: String, of fileSystem: any FileSystem) {
@@ -19,7 +34,7 @@ package struct LogFollower: Sendable {
 
     /// Returns the next transactions, with about `bytesMax` bytes at most; none if the log ends.
     ///
-    /// - Throws: also if transactions are missing.
+    /// - Throws: also if transactions are missing or damaged, after all before them were returned.
     package mutating func next(bytesMax: Int) throws(StorageError) -> [LogEntry] {
         var entries: [LogEntry] = []
         var size = 0
@@ -32,41 +47,63 @@ package struct LogFollower: Sendable {
             // The server ends a file before it begins the next one. So a file with a successor is
             // complete when it is read.
             let next = logs.first { $0.zxid > present.zxid }
-            guard try read(present, into: &entries, &size, bytesMax), let next else {
+            let ending = try read(present, into: &entries, &size, bytesMax)
+            // What lies before damage is sound. The next call comes to the damage again.
+            guard ending != .enough, entries.isEmpty || next?.zxid == last.next else {
+                stalls = 0
                 return entries
             }
-            let isNext =
-                next.zxid <= last.next
-                || next.zxid.epoch > last.epoch && next.zxid.counter <= 1
-            guard isNext else {
-                // What lies before the damage is sound. The next call finds the damage again.
-                guard entries.isEmpty else { return entries }
-                throw StorageError(
-                    .damaged, "ends after \(last), and \(next.name) comes next", path: present.path,
-                    offset: offset)
+            guard let next else {
+                stalls = ending == .unreadable ? stalls + 1 : 0
+                if stalls % LogFollower.stallsPerCheck == 2 { try check(present) }
+                return entries
             }
-            (file, offset) = (next, 0)
+            if next.zxid > last.next {
+                guard next.zxid.epoch > last.epoch, next.zxid.counter <= 1 else {
+                    throw StorageError(
+                        .damaged, "ends after \(last), and \(next.name) comes next",
+                        path: present.path, offset: offset)
+                }
+                // The numbers of a new epoch do not show whether the former one has ended here.
+                try check(present)
+            }
+            (file, offset, stalls) = (next, 0, 0)
         }
         return entries
     }
 
-    /// Reads from where the last look has ended; returns whether nothing follows now.
+    /// Reads from where the last look has ended.
     private mutating func read(
         _ log: DataFile, into entries: inout [LogEntry], _ size: inout Int, _ bytesMax: Int
-    ) throws(StorageError) -> Bool {
+    ) throws(StorageError) -> Ending {
         var reader = try LogFileReader(log, in: fileSystem)
-        guard reader.header == .sound else { return true }
+        guard reader.header == .sound else {
+            return reader.header == .foreign ? .unreadable : .clean
+        }
         offset = max(offset, Int64(LogFormat.headerSize))
         while size < bytesMax {
-            // The server may have written only a part of the next record so far.
-            guard case .record(let record) = try reader.record(at: offset) else { return true }
-            offset = record.end
-            guard record.zxid > last else { continue }
-            last = record.zxid
-            size += record.entry.count
-            entries.append(LogEntry(zxid: record.zxid, bytes: record.entry))
+            switch try reader.record(at: offset) {
+            case .stopped(let stop, _): return stop.isClean ? .clean : .unreadable
+            case .record(let record):
+                offset = record.end
+                guard record.zxid > last else { continue }
+                last = record.zxid
+                size += record.entry.count
+                entries.append(LogEntry(zxid: record.zxid, bytes: record.entry))
+            }
         }
-        return false
+        return .enough
+    }
+
+    /// Reads a whole log, and throws if damage has stopped the follower.
+    private func check(_ log: DataFile) throws(StorageError) {
+        do throws(StorageError) {
+            var scan = try LogScan([log], in: fileSystem)
+            _ = try scan.next { _ in false }
+        } catch {
+            // Further on, the server may be writing.
+            if error.code != .damaged || error.offset ?? 0 <= offset { throw error }
+        }
     }
 }
 
