@@ -7,7 +7,8 @@ SHELL := /bin/bash
 # Libraries in C put the paths of their sources into the program. Clang leaves out the folder of the project, so that builds in
 # two folders make the same bytes. It separates options by spaces, so a folder with a space keeps its name.
 SILENTLY := \#
-SAME_BYTES := $(if $(word 2,$(CURDIR)),,CCC_OVERRIDE_OPTIONS='$(SILENTLY)+-ffile-prefix-map=$(CURDIR)=.')
+# The compiler's own sets and dictionaries get the same order in each build.
+SAME_BYTES := SWIFT_DETERMINISTIC_HASHING=1 $(if $(word 2,$(CURDIR)),,CCC_OVERRIDE_OPTIONS='$(SILENTLY)+-ffile-prefix-map=$(CURDIR)=.')
 # The builds of the tests check that no two accesses to a variable overlap. This takes a third of the instructions of a request, so a
 # release leaves it out. One form of diagnostics: a build in a terminal and one without would not share their results.
 CHECKED := $(SAME_BYTES) swift build -c release --static-swift-stdlib --no-color-diagnostics

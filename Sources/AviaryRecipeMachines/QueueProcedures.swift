@@ -67,7 +67,7 @@ package struct TakeProcedure: Procedure {
         }
         switch reply {
         case .children(let names, _):
-            items = names.filter { $0.bytes.starts(with: prefix.bytes) }.sorted().reversed()
+            items = names.filter { $0.bytes.starts(with: prefix.bytes) }.sorted(by: >)
             if !items.isEmpty { return tryNext() }
             if isWatching { return .wait }
             isWatching = true

@@ -248,7 +248,7 @@ extension BackupFolder {
         _ logs: [DataFile], isFirst: Bool
     ) throws(StorageError) -> (mark: Mark?, isDamaged: Bool) {
         guard let fileSystem = parts.first?.place.fileSystem else { return (nil, false) }
-        let files: [DataFile] = isFirst ? logs : logs.reversed()
+        let files = isFirst ? logs : Array(logs.reversed())
         var isDamaged = false
         // The newest file may have no transaction yet.
         for file in files {

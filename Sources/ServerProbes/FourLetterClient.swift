@@ -101,7 +101,7 @@ package enum FourLetterClient {
 
         init(word: String, addresses: [[UInt8]]) {
             self.word = word
-            self.addresses = addresses.reversed()
+            self.addresses = Array(addresses.reversed())
         }
 
         /// Begins to connect to the next address, if any is left.

@@ -148,7 +148,11 @@ def test_packages_from_another_folder_are_the_same_bytes(artefacts, clone):
     assert (clone / "Package.resolved").read_text() == resolved.read_text()
     first, second = ({each.name: each for each in folder.iterdir() if each.is_file()} for folder in (artefacts, clone / ".build/package"))
     assert len(first) == 2 and first.keys() == second.keys()
-    assert [name for name in first if first[name].read_bytes() != second[name].read_bytes()] == []
+    different = [name for name in first if first[name].read_bytes() != second[name].read_bytes()]
+    if different:
+        # A second build takes ten minutes, so the program stays for a comparison.
+        shutil.copy(clone / ".build/release/aviary", places.TOOLS / "aviary-of-the-clone")
+    assert different == [], f"compare .build/release/aviary with {places.TOOLS}/aviary-of-the-clone"
 
 
 @pytest.mark.machine

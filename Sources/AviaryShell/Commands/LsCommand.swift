@@ -62,7 +62,7 @@ struct LsCommand: ShellCommand {
             if path == root { console.result(root.bytes) }
             let children = response.children.sorted().map { path.appending($0) }
             for child in children { console.result(child.bytes) }
-            pending += children.reversed()
+            pending.append(contentsOf: children.reversed())
         }
     }
 }
