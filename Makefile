@@ -7,7 +7,8 @@ SHELL := /bin/bash
 # Libraries in C put the paths of their sources into the program. Clang leaves out the folder of the project, so that builds in
 # two folders make the same bytes. It separates options by spaces, so a folder with a space keeps its name.
 SILENTLY := \#
-# The compiler's own sets and dictionaries get the same order in each build.
+# The first variable gives the compiler's own sets and dictionaries the same order in each build. In sources, avoid the `reversed()`
+# that returns an array: Swift 6.3 does not always compile it to the same bytes. Write `Array(items.reversed())`.
 SAME_BYTES := SWIFT_DETERMINISTIC_HASHING=1 $(if $(word 2,$(CURDIR)),,CCC_OVERRIDE_OPTIONS='$(SILENTLY)+-ffile-prefix-map=$(CURDIR)=.')
 # The builds of the tests check that no two accesses to a variable overlap. This takes a third of the instructions of a request, so a
 # release leaves it out. One form of diagnostics: a build in a terminal and one without would not share their results.
@@ -91,14 +92,14 @@ load: build ## many sessions, znodes and watches, and clients that behave badly,
 	Tests/Interop/setup.sh
 	LOAD=real AVIARY_BIN=$(AVIARY) .build-interop/venv/bin/pytest Tests/Interop/test_load.py $(PYTEST)
 
-mutable: libyaml
+simulator-with-mutants: libyaml
 	$(SIMULATOR) -Xswiftc -DMUTANTS --scratch-path .build/mutants
 
-mutants: mutable ## known mistakes brought in on purpose, and who notices them
+mutants: simulator-with-mutants ## known mistakes brought in on purpose, and who notices them
 	Tests/mutants.py .build/mutants/release/simulate
 
 bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='--check', or BENCH='writes single'
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libyaml build package up test test-all lint unit interop reference conformance simulator simulate same torture load mutable mutants fuzz bench
+.PHONY: help libyaml build package up test test-all lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench

@@ -147,9 +147,10 @@ def stages(part: str) -> list[Stage]:
     # SwiftPM does one thing at a time.
     found.append(Stage("binary", lambda: [] if quick else release, ("build",) if quick else ("unit tests",)))
     if not quick:
-        # A release of the simulator is several times as fast. Its build pays for all mutants and seeds, but not for a tenth.
+        # A release of the simulator is several times as fast. Only the full run saves more time than that build takes.
         simulate = str(ROOT / ".build" / "mutants" / "release" / "simulate" if part == "all" else BUILD / "debug" / "simulate")
-        found.append(Stage("simulator", lambda: [plain("nice", "make", "mutable")] if part == "all" else [], ("binary",)))
+        found.append(Stage("simulator", lambda: [plain("nice", "make", "simulator-with-mutants")] if part == "all" else [],
+                           ("binary",)))
         turn, count = (1, 1) if part == "all" else map(int, part.split("/"))
         seeds = SEEDS // count
         first = 1 + (turn - 1) * seeds

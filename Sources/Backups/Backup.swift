@@ -337,9 +337,9 @@ package final class Backup {
         }
     }
 
-    /// Begins the next part if the stream waits for one.
+    /// Begins the next part if the stream has stopped at damage in the present one.
     ///
-    /// The auditor reads a file once, so it misses damage that comes later.
+    /// The auditor reads each file only once, so it misses a file that is damaged later.
     private func leave(_ damage: BackupStream.Damage) {
         do {
             guard try damage.part == files.part else { return }

@@ -148,10 +148,10 @@ package struct BackupStream {
             + TarHeader.make(name: name("version-2/\(file.name)"), size: size, time: now / 1000)
     }
 
-    /// Returns up to when the stream has everything of the part that it leaves; nil if that is unknown.
+    /// Returns the time up to which the present part is complete; nil if it is damaged or has no such time.
     ///
-    /// The logs in the stream are sound also if damage has cut them. Only the lack of this time tells a
-    /// restore that later moments are missing.
+    /// The stream leaves out damaged records, so a restore cannot see the damage. Without this time, a
+    /// restore refuses the moments between the last transaction and the next part.
     private func completeUntil() throws(StorageError) -> Int64? {
         guard number > 0, damage == nil else { return nil }
         let folder = try BackupFolder(path, in: fileSystem)

@@ -16,7 +16,7 @@ package struct Continuation {
     ///
     /// `latestEpoch`: clients may have seen transactions of this epoch. `endedSessions`: these sessions
     /// end, and their ephemeral znodes with them, at `time` (milliseconds since 1970).
-    /// `reachesAllServers`: as in `Restoration`.
+    /// `reachesAllServers`: whether this program gives the history to all servers of the ensemble.
     package init(
         _ place: DataPlace, from snapshot: DataFile, to last: Zxid,
         after latestEpoch: Epoch = .zero,

@@ -11,9 +11,9 @@ package struct LogFollower: Sendable {
         case unreadable
     }
 
-    /// How many looks in a row end at the same unreadable place between two checks of the whole file.
+    /// While a record stays unreadable, the follower checks the whole file once in this many looks.
     ///
-    /// The first check comes with the second look, when a write has had its time.
+    /// It does not check at the first look, because the server may still be writing that record.
     private static let stallsPerCheck = 40
 
     private let directory: String
