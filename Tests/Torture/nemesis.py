@@ -53,9 +53,9 @@ class Nemesis:
     KINDS = {"kill one": 10, "kill the leader": 12, "kill a majority": 5, "kill all": 5, "stop and start": 4, "pause one": 6,
              "pause the leader": 8, "isolate one": 6, "isolate the leader": 8, "halves": 5, "one direction": 8, "deaf leader": 5,
              "mute leader": 5, "a bridge": 5, "slow links": 6, "clients cut off": 3, "full disk": 8, "flipped bits": 10,
-             "kill during recovery": 5, "blinking links": 4}
+             "kill during recovery": 5, "blinking links": 4, "brief pause": 5}
     # These faults end by themselves, and no other fault may happen at the same time.
-    ALONE = ("flipped bits", "full disk")
+    ALONE = ("flipped bits", "full disk", "brief pause")
 
     def go_on(self, seconds):
         """Causes faults until the time is over, and heals each of them."""
@@ -64,7 +64,10 @@ class Nemesis:
         while time.monotonic() < end - 3 and not self.complaints:
             time.sleep(self.random.uniform(0.3, 2 * self.calm))
             kind = self.choose()
-            self.troubles.append([time.time(), float("inf")])
+            trouble = [time.time(), float("inf")]
+            # A pause below the limit for a silent leader excuses no election.
+            if kind != "brief pause":
+                self.troubles.append(trouble)
             try:
                 self.put_in(kind)
                 if kind not in self.ALONE:
@@ -73,7 +76,7 @@ class Nemesis:
                         self.put_in(other)
                     time.sleep(min(self.random.choice((0.2, 1, 2.5, 5)) * self.random.uniform(0.5, 1.5), max(0, end - time.monotonic())))
                 self.heal()
-                self.troubles[-1][1] = time.time()
+                trouble[1] = time.time()
             except Late as error:
                 self.complaints.append(f"after {kind}: {error}")
 
@@ -186,6 +189,15 @@ class Nemesis:
     def pause_the_leader(self):
         leader = self.world.leader()
         return leader and self.pause(leader)
+
+    def brief_pause(self):
+        """Pauses the leader for up to half of the 400 ms after which voters replace it."""
+        done = self.pause_the_leader()
+        if done:
+            time.sleep(self.random.uniform(0.05, 0.2))
+            for number in self.paused:
+                self.world.servers[number].tell(signal.SIGCONT)
+        return done
 
     # -- the network
     def cut(self, links):
