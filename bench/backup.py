@@ -12,14 +12,17 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
+import contextlib
 import json
+import os
 import pathlib
-import signal
+import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 
 from peers import load
 
@@ -37,6 +40,24 @@ def measure(ensemble: Ensemble, seconds: float) -> tuple[float, float]:
     found = load(voters, [each.process.pid for each in ensemble.voters], "--op", "set", "--connections", 16, "--pipeline", 16,
                  "--seconds", seconds)
     return found["server_cpu_us_per_op"], found["ops_per_s"]
+
+
+@contextlib.contextmanager
+def beside(ensemble: Ensemble, kind: str, folder: pathlib.Path) -> Iterator[None]:
+    """Runs an observer, a new backup or nothing. The caller continues when the start and the first copy cost nothing any more."""
+    with contextlib.ExitStack() as stack:
+        if kind == "observer":
+            ensemble[4].start().wait_serving()
+            stack.callback(ensemble[4].stop)
+        if kind == "backup":
+            words = [places.aviary_binary(), "backup", folder, "--config", ensemble[1].cfg]
+            stack.callback(shutil.rmtree, folder)
+            backup = stack.enter_context(subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+            stack.callback(backup.terminate)
+            eventually((folder / "status.json").exists, 30, "the backup")
+        measure(ensemble, 0.5)
+        os.sync()
+        yield
 
 
 def delays(ensemble: Ensemble, status: pathlib.Path, seconds: float) -> list[float]:
@@ -65,7 +86,6 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=2)
     options = parser.parse_args()
     found: dict[str, list[tuple[float, float]]] = {kind: [] for kind in KINDS}
-    late: list[float] = []
     with tempfile.TemporaryDirectory(prefix="aviary-bench-") as name:
         folder = pathlib.Path(name)
         ensemble = Ensemble(folder, ["aviary"] * 4, observers=(4,))
@@ -76,20 +96,10 @@ def main() -> int:
             for turn in range(options.rounds):
                 # Each kind is first, second and last equally often.
                 for kind in KINDS[turn % 3:] + KINDS[:turn % 3]:
-                    backup = None
-                    if kind == "observer":
-                        ensemble[4].start().wait_serving()
-                    if kind == "backup":
-                        words = [places.aviary_binary(), "backup", folder / f"backup-{turn}", "--config", ensemble[1].cfg]
-                        backup = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-                        eventually((folder / f"backup-{turn}" / "status.json").exists, 30, "the backup")
-                    found[kind].append(measure(ensemble, options.seconds))
-                    if kind == "observer":
-                        ensemble[4].stop()
-                    if backup:
-                        late += delays(ensemble, folder / f"backup-{turn}" / "status.json", options.seconds)
-                        backup.send_signal(signal.SIGTERM)
-                        backup.wait()
+                    with beside(ensemble, kind, folder / "backup"):
+                        found[kind].append(measure(ensemble, options.seconds))
+            with beside(ensemble, "backup", folder / "backup"):
+                late = delays(ensemble, folder / "backup" / "status.json", 5 * options.seconds)
         finally:
             ensemble.kill()
     for kind, values in found.items():
