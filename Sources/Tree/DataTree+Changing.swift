@@ -54,6 +54,7 @@ extension DataTree {
         slab[index].aclSlot = aclSlot
         slab.setOwnedPlace(of: index, to: owners.insert(index, owner: stat.ephemeralOwner))
         if !cursors.isEmpty { for cursor in cursors { cursor.znodeWasAdded(index) } }
+        if !frozen.isEmpty { for znodes in frozen { znodes.skip(index) } }
         table.insert(index, tag: hash(path))
         contentSize += slab.contentSize(of: index)
         slab[index].checksumPrefix = slab.checksumPrefix(of: index)
@@ -84,6 +85,7 @@ extension DataTree {
 
     /// Removes a znode without children.
     private func removeZnode(_ index: ZnodeIndex) {
+        willChange(index)
         if !cursors.isEmpty {
             for cursor in cursors { cursor.znodeWillBeRemoved(index, from: self) }
         }
@@ -108,6 +110,7 @@ extension DataTree {
 
     /// Replaces the data and the stat of a znode.
     func replaceData(of index: ZnodeIndex, with data: RawSpan?, stat: StatPersisted) {
+        willChange(index)
         contentSize -= slab.contentSize(of: index)
         digest &-= digest(of: index)
         slab.replaceData(of: index, with: data)
@@ -120,6 +123,7 @@ extension DataTree {
 
     /// Replaces the ACL of a znode, and takes over one reference to the new one.
     func replaceACL(of index: ZnodeIndex, with slot: Int32) {
+        willChange(index)
         let old = slab[index].aclSlot
         if !cursors.isEmpty {
             for cursor in cursors { cursor.aclWillChange(of: index, in: self) }
@@ -130,6 +134,7 @@ extension DataTree {
 
     /// Replaces the stat of a znode; its owner never changes.
     func replaceStat(of index: ZnodeIndex, with stat: StatPersisted) {
+        willChange(index)
         let content = contentDigest(of: index)
         digest = digest &- content.withStat(slab[index].stat) &+ content.withStat(stat)
         slab.replaceStat(of: index, with: stat)

@@ -23,6 +23,8 @@ extension DataTree {
     package func reset() {
         for cursor in cursors { cursor.abandon() }
         cursors = []
+        for znodes in frozen { znodes.isAbandoned = true }
+        frozen = []
         slab.removeAll()
         table.removeAll()
         acls = ACLTable()

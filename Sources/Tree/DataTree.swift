@@ -18,6 +18,8 @@ package final class DataTree {
     var quotas = PathIndex()
     /// The snapshots being written, which must be told of new and deleted znodes and of changed ACLs.
     var cursors: [CursorState] = []
+    /// The snapshots of one moment, which must be told of new znodes and before each change.
+    var frozen: [FrozenZnodes] = []
     /// The size of all paths and data, in bytes.
     var contentSize = 0
     /// The size from which data or a list of children counts as large, in bytes.

@@ -135,10 +135,8 @@ package final class SnapshotCursor {
     }
 
     private func write(_ index: ZnodeIndex, to writer: inout JuteWriter) {
-        tree.slab.writePath(of: index, to: &writer)
-        tree.slab.writeData(of: index, to: &writer)
-        writer.writeInt64(state.oldACLs[index] ?? tree.aclIndex(of: index))
-        tree.slab[index].stat.write(to: &writer)
+        let acl = state.oldACLs[index] ?? tree.aclIndex(of: index)
+        tree.slab.writeRecord(of: index, aclIndex: acl, to: &writer)
     }
 }
 

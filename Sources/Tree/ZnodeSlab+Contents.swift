@@ -25,6 +25,14 @@ extension ZnodeSlab {
         writer.writeBuffer(data)
     }
 
+    /// Writes a znode in the form of a snapshot.
+    func writeRecord(of index: ZnodeIndex, aclIndex: Int64, to writer: inout JuteWriter) {
+        writePath(of: index, to: &writer)
+        writeData(of: index, to: &writer)
+        writer.writeInt64(aclIndex)
+        self[index].stat.write(to: &writer)
+    }
+
     /// Writes the names of the children as a `vector<ustring>`, the newest first.
     func writeChildren(of index: ZnodeIndex, to writer: inout JuteWriter) {
         writer.writeInt32(self[index].childCount)

@@ -110,6 +110,12 @@ struct ZnodeSlab: ~Copyable {
     /// The number of live znodes.
     var count: Int { unsafe state.pointee.live }
 
+    /// The number of records, live or free.
+    var recordCount: Int32 { records.count }
+
+    /// Returns whether a record belongs to a znode.
+    func isLive(_ index: ZnodeIndex) -> Bool { index == .root || self[index].parent != .none }
+
     @inline(__always)
     private func address(_ index: ZnodeIndex) -> UnsafeMutablePointer<Znode> {
         unsafe records.address(index.rawValue)

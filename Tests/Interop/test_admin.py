@@ -1,9 +1,11 @@
 """Tests of the AdminServer: commands compared with Apache ZooKeeper, snapshots, restores, and probes with correct status codes."""
 import base64
+import concurrent.futures
 import hashlib
 import json
 import re
 import socket
+import threading
 import time
 
 import pytest
@@ -207,6 +209,40 @@ def test_user_with_only_read_rights_cannot_take_a_snapshot(administered, kazoo, 
     path = "/commands/snapshot?streaming=true"
     assert ask(port, path, headers={"Authorization": "digest eve:x"})[0] == 403
     assert ask(port, path, headers=ROOT)[0] == 200
+
+
+@pytest.mark.ours
+def test_a_snapshot_shows_one_moment_while_a_client_writes(administered, kazoo):
+    server, port = administered("aviary")
+    client = kazoo(server.address)
+    paths = [f"/{number}" for number in range(40)]
+    for path in paths:
+        client.create(path, bytes(500_000))
+    client.create("/last")
+    writes = []
+
+    def write():
+        # The first and the last znode always change together, and all others lie between them in the snapshot.
+        while not done.is_set():
+            both = client.transaction()
+            for path in ("/0", "/last"):
+                both.set_data(path, b"")
+            writes.append(both.commit()[0].mzxid)
+    done = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        writer = pool.submit(write)
+        try:
+            eventually(lambda: writes, 20, "the first write")
+            _, headers, image = ask(port, "/commands/snapshot", headers=ROOT)
+        finally:
+            done.set()
+        writer.result()
+    # Apache ZooKeeper accepts the order of the znodes.
+    target, port = administered("apache")
+    assert ask(port, "/commands/restore", "POST", data=image, headers={**ROOT, "Content-Type": "application/octet-stream"})[0] == 200
+    after = kazoo(target.address)
+    assert after.exists("/0").mzxid == after.exists("/last").mzxid == int(headers["last_zxid"], 16)
+    assert all(after.exists(path).dataLength == 500_000 for path in paths[1:])
 
 
 @pytest.mark.parametrize("source", ["ours", "theirs"])

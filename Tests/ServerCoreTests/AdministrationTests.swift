@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Storage
 import Testing
 import Tree
 
@@ -130,7 +131,7 @@ struct AdministrationTests {
         let server = try StandaloneServer()
         let client = try server.client()
         try client.create("/kept")
-        let image = try server.replica.takeSnapshot(server.moment).get()
+        let image = try server.download()
         try client.create("/gone")
         let before = server.replica.lastZxid
         let answer = server.replica.restore(image.bytes.rawSpan, server.moment)
@@ -148,6 +149,44 @@ struct AdministrationTests {
         #expect(again.replica.tree.find("/after") != nil)
     }
 
+    @Test func `a snapshot shows its first moment, although clients write until its end`() throws {
+        let server = try StandaloneServer()
+        let client = try server.client()
+        for number in 0..<20 { try client.create(Path(Array("/old\(number)".utf8))) }
+        let (zxid, digest) = (server.replica.lastZxid, server.replica.treeDigest)
+        let download = try server.replica.beginDownload(server.moment)
+        var (image, count) = (SnapshotAnswer?.none, 0)
+        while image == nil {
+            count += 1
+            try server.client().create(Path(Array("/old19/new\(count)".utf8)))
+            image = try server.replica.advance(download, sliceBytes: 100, server.moment)
+        }
+        #expect(count > 5 && image?.zxid == zxid)
+        var loader = DatabaseLoader(DataTree(seed: 1))
+        loader.reset()
+        let bytes = try #require(image).bytes
+        let trailer = try SnapshotImage.read(bytes.rawSpan, into: &loader)
+        #expect(trailer.lastZxid == zxid && trailer.digest?.digest == digest)
+        #expect(
+            loader.tree.digest == digest && Array(loader.sessionTimeouts.keys) == [client.session])
+
+        // The server's own copy and the log after it have everything.
+        let again = try StandaloneServer(server.fileSystem)
+        #expect(again.replica.metrics[.startupTxnsLoaded].sum == 2 * count)
+        #expect(again.replica.treeDigest == server.replica.treeDigest)
+    }
+
+    @Test func `a snapshot is refused if the server replaces its data meanwhile`() throws {
+        let server = try StandaloneServer()
+        let image = try server.download().bytes
+        let download = try server.replica.beginDownload(server.moment)
+        #expect(server.replica.restore(image.rawSpan, server.moment).error == nil)
+        let refusal = #expect(throws: SnapshotRefusal.self) {
+            try server.replica.advance(download, server.moment)
+        }
+        #expect(refusal?.answer.status == 503)
+    }
+
     @Test func `a restored snapshot of another ensemble does not bring its members`() throws {
         func server(host: ByteString) throws -> (StandaloneServer, Membership) {
             let server = try StandaloneServer()
@@ -159,7 +198,7 @@ struct AdministrationTests {
             return (server, members)
         }
         let (own, members) = try server(host: "own")
-        let image = try server(host: "other").0.replica.takeSnapshot(own.moment).get()
+        let image = try server(host: "other").0.download()
         #expect(own.replica.restore(image.bytes.rawSpan, own.moment).error == nil)
         let tree = own.replica.tree
         let index = try #require(tree.find("/zookeeper/config"))
@@ -170,7 +209,7 @@ struct AdministrationTests {
         let server = try StandaloneServer()
         let client = try server.client()
         try client.create("/kept")
-        let image = try server.replica.takeSnapshot(server.moment).get().bytes
+        let image = try server.download().bytes
         for place in stride(from: 0, to: image.count, by: 7) {
             var changed = image
             changed[place] ^= 0x40

@@ -70,7 +70,7 @@ struct DeepTreeTests {
             let learner = try StandaloneServer()
             learner.replica.loadSnapshot(stream, Zxid(9))
             try #require(learner.replica.tree.digest == server.replica.tree.digest)
-            _ = try server.replica.takeSnapshot(server.moment).get()
+            _ = try server.download()
             let again = try StandaloneServer(server.fileSystem)
             try #require(again.replica.tree.digest == server.replica.tree.digest)
 

@@ -148,7 +148,7 @@ struct QuotaLimitTests {
         try check(first)
         try check(StandaloneServer(disk) { $0.enforcesQuotas = true })
         // The text must also do no harm in a snapshot without a log, and in a leader's snapshot.
-        _ = try first.replica.takeSnapshot(first.moment).get()
+        _ = try first.download()
         try check(StandaloneServer(disk) { $0.enforcesQuotas = true })
         let learner = try StandaloneServer { $0.enforcesQuotas = true }
         learner.replica.loadSnapshot(first.replica.snapshotStream(), first.replica.lastZxid)

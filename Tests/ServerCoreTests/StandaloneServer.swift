@@ -109,6 +109,14 @@ final class StandaloneServer {
         return RawClient(self, id)
     }
 
+    /// Returns a snapshot for an administrator.
+    func download() throws -> SnapshotAnswer {
+        let download = try replica.beginDownload(now)
+        while true {
+            if let answer = try replica.advance(download, now) { return answer }
+        }
+    }
+
     /// Returns the answer to a four letter word.
     func word(_ name: String) throws -> String {
         let client = try connection()

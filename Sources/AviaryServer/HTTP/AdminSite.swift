@@ -7,7 +7,6 @@ import ServerCore
 
 /// The AdminServer: the commands at their URL, the health probes, and a page that lists them all.
 final class AdminSite: HTTPSite {
-    private static let json = "application/json"
     private static let html = "text/html; charset=utf-8"
     /// The most bytes of a snapshot to restore.
     ///
@@ -51,8 +50,7 @@ final class AdminSite: HTTPSite {
             guard let refusal else { return HTTPBodyBound(sizeMax: AdminSite.snapshotSizeMax) }
             countRestore(refusal)
             return HTTPBodyBound(
-                sizeMax: 0,
-                refusal: Outcome.answer(refusal, AdminCommand.restore.name).response)
+                sizeMax: 0, refusal: HTTPResponse(refusal, to: AdminCommand.restore.name))
         }
     }
 
@@ -75,15 +73,37 @@ final class AdminSite: HTTPSite {
             return answer(.plain(.notFound, "\(request.path) does not exist; open / for a list"))
         }
         let command = AdminCommand(named: name)
-        if command == .snapshot || command == .restore {
+        if command == .restore {
             return turns.take { [self] in announce(isBusy: true, request) }.flatMap { [self] in
                 turns.take { [self] in
                     defer { announce(isBusy: false, request) }
                     return run(name, request)
-                }.map { $0.response }
+                }.flatMap(finish)
             }
         }
-        return turns.take { [self] in run(name, request) }.map { $0.response }
+        return turns.take { [self] in run(name, request) }.flatMap(finish)
+    }
+
+    /// Returns the response; a snapshot takes a turn for each of its slices before that.
+    @Sendable private func finish(_ outcome: Outcome) -> EventLoopFuture<HTTPResponse> {
+        let response = loop.makePromise(of: HTTPResponse.self)
+        finish(outcome, into: response)
+        return response.futureResult
+    }
+
+    private func finish(_ outcome: Outcome, into response: EventLoopPromise<HTTPResponse>) {
+        switch outcome {
+        case .answer(let answer, let name): response.succeed(HTTPResponse(answer, to: name))
+        case .snapshot(let image, let isStreaming):
+            response.succeed(HTTPResponse(image, isStreaming: isStreaming))
+        case .unfinished(let download, let isStreaming):
+            turns.take { [self] in advance(download, isStreaming) }.whenComplete { [self] result in
+                switch result {
+                case .success(let next): finish(next, into: response)
+                case .failure(let error): response.fail(error)
+                }
+            }
+        }
     }
 
     /// Whether a request is for the console, unless the commands have its path.
@@ -125,23 +145,7 @@ final class AdminSite: HTTPSite {
     private enum Outcome: Sendable {
         case answer(AdminAnswer, String)
         case snapshot(SnapshotAnswer, isStreaming: Bool)
-
-        var response: HTTPResponse {
-            switch self {
-            case .answer(let answer, let name):
-                return HTTPResponse(
-                    HTTPResponseStatus(statusCode: answer.status), AdminSite.json,
-                    answer.json(command: name))
-            case .snapshot(let image, let isStreaming):
-                var response =
-                    isStreaming
-                    ? HTTPResponse(.ok, "application/octet-stream", bytes: image.bytes)
-                    : Outcome.answer(AdminAnswer(error: nil), AdminCommand.snapshot.name).response
-                response.headers.add(name: "last_zxid", value: "0x\(image.zxid.hex)")
-                response.headers.add(name: "snapshot_size", value: "\(image.bytes.count)")
-                return response
-            }
-        }
+        case unfinished(NIOLoopBound<SnapshotDownload>, isStreaming: Bool)
     }
 
     private func run(_ name: String, _ request: HTTPRequest) -> Outcome {
@@ -217,10 +221,23 @@ final class AdminSite: HTTPSite {
             if refusal.status == 429 { replica.metrics.add(.snapshotRateLimitedCount) }
             return .answer(refusal, AdminCommand.snapshot.name)
         }
-        switch replica.takeSnapshot(now) {
-        case .success(let image):
-            return .snapshot(image, isStreaming: request.query["streaming"] != "false")
-        case .failure(let refusal): return .answer(refusal.answer, AdminCommand.snapshot.name)
+        do throws(SnapshotRefusal) {
+            let download = NIOLoopBound(try replica.beginDownload(now), eventLoop: host.eventLoop)
+            return .unfinished(download, isStreaming: request.query["streaming"] != "false")
+        } catch {
+            return .answer(error.answer, AdminCommand.snapshot.name)
+        }
+    }
+
+    private func advance(_ download: NIOLoopBound<SnapshotDownload>, _ isStreaming: Bool) -> Outcome
+    {
+        defer { host.value.perform() }
+        do throws(SnapshotRefusal) {
+            let image = try host.value.replica.advance(download.value, Clock.now())
+            return image.map { .snapshot($0, isStreaming: isStreaming) }
+                ?? .unfinished(download, isStreaming: isStreaming)
+        } catch {
+            return .answer(error.answer, AdminCommand.snapshot.name)
         }
     }
 
@@ -242,5 +259,26 @@ final class AdminSite: HTTPSite {
         if refusal.status == 429 {
             host.value.replica.metrics.add(.restoreRateLimitedCount)
         }
+    }
+}
+
+extension HTTPResponse {
+    /// Creates the response to a command.
+    fileprivate init(_ answer: AdminAnswer, to command: String) {
+        self.init(
+            HTTPResponseStatus(statusCode: answer.status), "application/json",
+            answer.json(command: command))
+    }
+
+    /// Creates the response to `snapshot`, which has the file if `isStreaming` is true.
+    fileprivate init(_ image: SnapshotAnswer, isStreaming: Bool) {
+        let bytes = image.bytes
+        if isStreaming {
+            self.init(.ok, "application/octet-stream", bytes: bytes)
+        } else {
+            self.init(AdminAnswer(error: nil), to: AdminCommand.snapshot.name)
+        }
+        headers.add(name: "last_zxid", value: "0x\(image.zxid.hex)")
+        headers.add(name: "snapshot_size", value: "\(bytes.count)")
     }
 }

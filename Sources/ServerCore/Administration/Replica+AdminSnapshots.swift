@@ -1,27 +1,10 @@
 import AviaryJute
-package import AviaryRecords
+import AviaryRecords
 import Quorum
 import Storage
 import Tree
 
-// Snapshots that are downloaded and restored over HTTP.
-//
-// A downloaded snapshot shows the database at one moment. A snapshot written in the background
-// needs the log for the changes made while it was written, but no log goes with a download.
-
-/// A whole snapshot, with the content of its file.
-package struct SnapshotAnswer: Sendable {
-    /// The last transaction in the snapshot.
-    package let zxid: Zxid
-    /// The content of the file.
-    package let bytes: [UInt8]
-}
-
-/// The refusal to take a snapshot.
-package struct SnapshotRefusal: Error {
-    /// The answer for the client.
-    package let answer: AdminAnswer
-}
+// The permission to download and to restore snapshots over HTTP, and the restore itself.
 
 extension Replica {
     /// Whether a client may take and restore snapshots.
@@ -73,32 +56,13 @@ extension Replica {
             authentication: parts.count == 2 ? Array(parts[1].utf8) : nil, address: address)
     }
 
-    /// Tells the other servers that a snapshot keeps this one busy, or that it no longer does.
+    /// Tells the other servers that a restore keeps this one busy, or that it no longer does.
     ///
-    /// The first message must leave before the snapshot is taken, so that is another event.
+    /// The first message must leave before the restore begins, so that is another event.
     package func announce(isBusy: Bool, _ now: Moment) {
         self.now = now
         peer?.announce(isBusy: isBusy, now: now.monotonicMilliseconds)
         settle()
-    }
-
-    /// Takes a snapshot of this moment, and also writes it to the disk.
-    package func takeSnapshot(_ now: Moment) -> Result<SnapshotAnswer, SnapshotRefusal> {
-        self.now = now
-        guard hasService, !isReadOnly else {
-            return .failure(SnapshotRefusal(answer: .notServing))
-        }
-        let (zxid, body, trailer) = databaseImage
-        // A snapshot in the background is older than this one, so it is abandoned.
-        abandonSnapshot()
-        disk.rollLog()
-        disk.beginSnapshot(zxid, body)
-        disk.finishSnapshot(trailer)
-        database.saved(zxid, now)
-        log(.info, "Snapshotting: \(zxid) for an administrator")
-        return .success(
-            SnapshotAnswer(
-                zxid: zxid, bytes: SnapshotImage.make(body: body, trailer: trailer)))
     }
 
     /// Replaces the database by a snapshot.

@@ -39,7 +39,8 @@ struct SnapshotProgress {
 }
 
 extension Replica {
-    private static let sliceBytes = 256 << 10
+    /// About so many bytes of a snapshot are made between two requests.
+    package static let sliceBytes = 256 << 10
 
     /// Appends entries to the log, and starts a snapshot when one is due.
     func appendToLog(_ entries: [LogEntry]) {

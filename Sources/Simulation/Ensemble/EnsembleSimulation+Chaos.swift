@@ -80,7 +80,7 @@ extension EnsembleSimulation {
             stands(paused, for: pause)
         case .snapshot:
             guard let replica = server.replica, server.stoppedUntil <= now else { return }
-            if case .success = replica.takeSnapshot(moment(host)) { count("snapshot") }
+            server.download = server.download ?? (try? replica.beginDownload(moment(host)))
             perform(host)
         case .purge: server.disk?.purge()
         case .brokenOff: lastWord = CrashAfterPacket(&random)

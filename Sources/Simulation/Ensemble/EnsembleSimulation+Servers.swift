@@ -41,6 +41,7 @@ extension EnsembleSimulation {
             server.life += 1
             server.disk = disk
             server.replica = replica
+            server.download = nil
             trace { "\(server.id) starts" }
             network.listen(host: host, port: EnsembleSimulation.electionPort, true)
             network.listen(host: host, port: EnsembleSimulation.clientPort, true)
@@ -216,6 +217,7 @@ extension EnsembleSimulation {
         look(at: replica, host)
         // The disk works again, so the server has no reason to end any more.
         if server.mayEnd, !server.fileSystem.mayFail { server.mayEnd = false }
+        continueDownload(replica, host)
         if disk.takeUnreportedChunks() > 0 {
             replica.snapshotChunkWritten(moment(host))
             perform(host)
@@ -227,6 +229,20 @@ extension EnsembleSimulation {
         if let timer = server.timer, timer <= time { return }
         server.timer = time
         queue.schedule(.deadline(host: host, life: server.life), at: time)
+    }
+
+    /// Makes a small slice of a snapshot for an administrator, so that much happens until its end.
+    private func continueDownload(_ replica: Replica, _ host: Int) {
+        guard let download = servers[host].download else { return }
+        do throws(SnapshotRefusal) {
+            guard try replica.advance(download, sliceBytes: 100, moment(host)) != nil else {
+                return
+            }
+            count("snapshot")
+        } catch {
+            count("snapshot broken off")
+        }
+        servers[host].download = nil
     }
 
     private func perform(_ effect: ReplicaEffect, _ host: Int) {

@@ -15,6 +15,8 @@ final class SimulatedServer {
     var forgetsMembers = false
     /// nil while the server is down.
     var replica: Replica?
+    /// The snapshot that the replica makes for an administrator.
+    var download: SnapshotDownload?
     /// The number of starts.
     ///
     /// Events of an earlier start are ignored.

@@ -5,9 +5,15 @@ package import AviaryRecords
 package enum SnapshotImage {
     /// Returns the bytes of a snapshot file with `body`.
     package static func make(body: [UInt8], trailer: SnapshotTrailer) -> [UInt8] {
-        var image = JuteWriter(capacity: body.count + SnapshotFormat.trailerSizeMax)
+        make(slices: [body], trailer: trailer)
+    }
+
+    /// Returns the bytes of a snapshot file whose body has these parts.
+    package static func make(slices: [[UInt8]], trailer: SnapshotTrailer) -> [UInt8] {
+        let size = slices.reduce(SnapshotFormat.header.count) { $0 + $1.count }
+        var image = JuteWriter(capacity: size + SnapshotFormat.trailerSizeMax)
         image.writeBytes(SnapshotFormat.header)
-        image.writeBytes(body)
+        for slice in slices { image.writeBytes(slice) }
         var adler = Adler32()
         var summed = 0
         seal(&image, &adler, &summed)

@@ -1,0 +1,85 @@
+import AviaryJute
+package import AviaryRecords
+import Storage
+import Tree
+
+// A snapshot that an administrator downloads shows the database at one moment, because no log goes
+// with it. The server makes it in slices, and serves its clients and the other servers between them.
+
+/// A whole snapshot.
+package struct SnapshotAnswer: Sendable {
+    /// The last transaction in the snapshot.
+    package let zxid: Zxid
+    fileprivate let trailer: SnapshotTrailer
+    fileprivate var slices: [[UInt8]]
+
+    /// The content of the file.
+    ///
+    /// Making it takes long, so the server's own thread should not do that.
+    package var bytes: [UInt8] { SnapshotImage.make(slices: slices, trailer: trailer) }
+}
+
+/// The refusal to take a snapshot.
+package struct SnapshotRefusal: Error {
+    /// The answer for the client.
+    package let answer: AdminAnswer
+}
+
+/// A snapshot for an administrator that is not complete yet.
+package final class SnapshotDownload {
+    fileprivate let tree: FrozenTree
+    fileprivate var answer: SnapshotAnswer
+
+    fileprivate init(_ tree: FrozenTree, _ answer: SnapshotAnswer) {
+        self.tree = tree
+        self.answer = answer
+    }
+}
+
+extension Replica {
+    /// Begins a snapshot of this moment.
+    package func beginDownload(_ now: Moment) throws(SnapshotRefusal) -> SnapshotDownload {
+        self.now = now
+        guard hasService, !isReadOnly else { throw SnapshotRefusal(answer: .notServing) }
+        var header = JuteWriter(capacity: 1024)
+        header.writeSnapshotSessions(sessions.sorted)
+        disk.rollLog()
+        log(.info, "Snapshotting: \(lastZxid) for an administrator")
+        let answer = SnapshotAnswer(
+            zxid: lastZxid, trailer: database.snapshotTrailer, slices: [header.copyBytes()])
+        return SnapshotDownload(FrozenTree(tree), answer)
+    }
+
+    /// Makes the next slice of a snapshot; returns the snapshot after the last one, else nil.
+    ///
+    /// The complete snapshot also goes to the disk. The answer does not wait for that, so an
+    /// administrator can save the data of a server whose disk is full.
+    package func advance(
+        _ download: SnapshotDownload, sliceBytes: Int = Replica.sliceBytes, _ now: Moment
+    ) throws(SnapshotRefusal) -> SnapshotAnswer? {
+        self.now = now
+        var slice = JuteWriter(capacity: 16 << 10)
+        let progress = download.tree.next(limitBytes: sliceBytes, into: &slice)
+        guard progress != .abandoned else {
+            throw SnapshotRefusal(
+                answer: AdminAnswer(
+                    error: "the server has replaced its data during the snapshot: try again",
+                    status: 503))
+        }
+        if progress == .complete { slice.writeSnapshotEnd() }
+        download.answer.slices.append(slice.copyBytes())
+        guard progress == .complete else { return nil }
+        // A server that has lost its leader meanwhile may be about to truncate its files.
+        if hasService, !isReadOnly { save(download.answer) }
+        return download.answer
+    }
+
+    private func save(_ answer: SnapshotAnswer) {
+        // The disk writes one snapshot at a time.
+        abandonSnapshot()
+        disk.beginSnapshot(answer.zxid, [])
+        for slice in answer.slices { disk.writeSnapshot(slice) }
+        disk.finishSnapshot(answer.trailer)
+        database.saved(max(answer.zxid, database.newestSnapshot?.zxid ?? .zero), now)
+    }
+}
