@@ -133,7 +133,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "Configuration",
-                "EnsemblePlan", "Quorum", "Salvage", "ServerCore", "Storage",
+                "DataHistory", "EnsemblePlan", "Quorum", "Salvage", "ServerCore", "Storage",
             ]),
         // Runs a server: sockets, threads and files
         .target(

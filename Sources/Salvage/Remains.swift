@@ -43,6 +43,11 @@ package struct Remains: Equatable, Sendable {
         self.last = last
     }
 
+    /// Returns the latest epoch that one of these remains shows.
+    package static func latestEpoch(of all: [Remains]) -> Epoch {
+        all.flatMap { [$0.promised, $0.epoch, $0.last.epoch] }.compactMap { $0 }.max() ?? .zero
+    }
+
     /// Returns whether an election would prefer this history.
     ///
     /// Of two equal ones, the undamaged one is better.

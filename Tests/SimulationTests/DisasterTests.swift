@@ -9,4 +9,5 @@ func `the bill of a recovery names every lost write, and none that is proven`(se
     let report = SimulationRun(.disasters, seed: seed).report()
     #expect(report.failure == nil)
     #expect(report.counts["disaster", default: 0] > 20)
+    #expect(report.counts["recovered server", default: 0] > 5)
 }

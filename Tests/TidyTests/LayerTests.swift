@@ -14,11 +14,8 @@ private let layers: [[String]] = [
     ["Configuration", "Tree", "Storage", "EnsemblePlan", "AviaryRecipeMachines"],
     ["Quorum", "Specs", "Certificates", "Salvage"],
     ["ServerCore", "AviaryClient", "ServerProbes"],
-    [
-        "AviaryServer", "AviaryShell", "DataHistory", "ServerHosts", "SpecImport", "Simulation",
-        "AviaryRecipes",
-    ],
-    ["AviaryEnsemble", "Backups", "ContainerImage", "Faults", "TreeFiles"],
+    ["AviaryServer", "AviaryShell", "DataHistory", "ServerHosts", "SpecImport", "AviaryRecipes"],
+    ["AviaryEnsemble", "Backups", "ContainerImage", "Faults", "Simulation", "TreeFiles"],
     ["Manifests", "EnsembleChanges", "EnsembleDoctor"],
     ["AviaryCommands", "Fuzzing"],
     ["aviary", "simulate", "fuzz"],

@@ -19,9 +19,7 @@ struct DisksLeft {
     private(set) var problems: [ServerID: String] = [:]
 
     /// The latest epoch that any place knows of.
-    var latestEpoch: Epoch {
-        remains.flatMap { [$0.promised, $0.epoch, $0.last.epoch] }.compactMap { $0 }.max() ?? .zero
-    }
+    var latestEpoch: Epoch { Remains.latestEpoch(of: remains) }
 
     /// Notes that the data of a server cannot be reached.
     mutating func miss(_ server: ServerID, because problem: String) { problems[server] = problem }

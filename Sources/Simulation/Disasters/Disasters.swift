@@ -6,7 +6,8 @@ import Storage
 /// Imagines, at random moments of a run, that some servers lose their disks and never return.
 ///
 /// The run itself goes on. The bill for the other disks, as after a power failure at that moment,
-/// must name every acknowledged write that is lost, and none that these disks prove.
+/// must name every acknowledged write that is lost, and none that these disks prove. After the
+/// first bill of each moment, a new server starts from the recovered files.
 final class Disasters {
     /// How many losses are imagined at one moment.
     private static let lossCount = 5
@@ -17,6 +18,8 @@ final class Disasters {
     private(set) var nextLook: Int64 = 300_000
     /// Copies and backups from earlier moments.
     private var copies: [Wreck] = []
+    /// Whether a new server has started at this moment.
+    private var hasSuccessor = false
 
     init(seed: UInt64) { random = SeededGenerator(seed: seed ^ 0xd15a_57e2) }
 
@@ -39,6 +42,7 @@ final class Disasters {
                 damaged.append(wreck)
             }
         }
+        hasSuccessor = false
         for _ in 0..<Disasters.lossCount { loseDisks(of: wrecks, damaged, simulation) }
         if random.chance(1, in: 4) { copy(wrecks, simulation) }
     }
@@ -71,6 +75,7 @@ final class Disasters {
             let bill = try disaster.bill(without: Set(disaster.missing))
             simulation.count("disaster")
             check(bill, of: disaster, left, among: wrecks, simulation)
+            if !hasSuccessor { recover(bill, left, simulation) }
         } catch {
             switch error {
             case .startable: simulation.count("disaster without a lost majority")
@@ -112,6 +117,40 @@ final class Disasters {
         }
         if !bill.isEmpty, Disasters.isAllProven(disaster, by: kept) {
             simulation.fail("the bill is not empty, but each quorum had one of the disks left")
+        }
+    }
+
+    /// Starts a new server from the history of a bill, and compares it with the bill.
+    private func recover(_ bill: LossBill, _ left: [Wreck], _ simulation: EnsembleSimulation) {
+        hasSuccessor = true
+        let kept = left[bill.source]
+        let next: Successor
+        do {
+            next = try Successor(
+                bill, from: kept, among: left.map(\.remains),
+                at: simulation.moment(0).wallMilliseconds)
+        } catch {
+            return simulation.fail("the history up to \(bill.last) cannot be recovered: \(error)")
+        }
+        simulation.count("recovered server")
+        guard let start = next.start, next.hasOwnMembers else {
+            return simulation.fail("a recovered server does not lead its own members")
+        }
+        let seen = simulation.servers.compactMap { $0.replica?.applied }
+        if let zxid = (seen + [simulation.promises.lastWrite]).first(where: { $0 >= start }) {
+            simulation.fail(
+                "a recovered server continues at \(start), but clients have seen \(zxid)")
+        }
+        let lost = simulation.acknowledged.filter {
+            kept.znodes[$0] != nil && kept.znodes[$0] != next.znodes[$0]
+        }
+        if let path = lost.min() { simulation.fail("a recovered server lacks \(path)") }
+        let end = bill.partlyThrough ?? bill.last
+        if let path = next.znodes.filter({ $0.value > end }).keys.min() {
+            simulation.fail("a recovered server has \(path), which came after \(end)")
+        }
+        if bill.endsSessions, let session = next.sessions.min() {
+            simulation.fail("session \(session) outlives a recovery that may have lost its writes")
         }
     }
 

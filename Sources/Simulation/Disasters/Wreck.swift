@@ -5,6 +5,9 @@ import Storage
 
 /// What would be left of a server if it ended now, for ever, with its disk or without.
 struct Wreck {
+    static let directories = DataDirectories(data: "/data", dataLog: "/log")
+
+    let disk: SimulatedFileSystem
     private(set) var remains: Remains
     /// The members that its own files name as those in force; nil for copies.
     private(set) var inForce: Membership?
@@ -32,7 +35,7 @@ struct Wreck {
     private init?(
         _ server: SimulatedServer, _ disk: SimulatedFileSystem
     ) throws(StorageError) {
-        let directories = DataDirectories(data: "/data", dataLog: "/log")
+        let directories = Wreck.directories
         guard try disk.exists(directories.snapshots), try disk.exists(directories.logs) else {
             return nil
         }
@@ -41,6 +44,7 @@ struct Wreck {
             snapshots: try DataFile.list(.snapshot, in: directories.snapshots, of: disk),
             logs: logs, epochs: EpochFiles(directories, in: disk), of: server.id, in: disk)
         guard let remains, let snapshot = remains.snapshot else { return nil }
+        self.disk = disk
         self.remains = remains
         inForce = try server.files.inForce(on: disk)
         var list = ZnodeList()
@@ -87,19 +91,5 @@ struct Wreck {
         guard znodes[path] == zxid else { return false }
         guard let epoch = remains.epoch, let later = other.remains.epoch else { return true }
         return epoch >= later
-    }
-
-    /// Takes the znodes out of a snapshot.
-    private struct ZnodeList: SnapshotSink {
-        var znodes: [Path: Zxid] = [:]
-
-        mutating func receivedSession(_ session: SessionID, timeout: Int32) {}
-        mutating func receivedACL(_ list: [ACL], index: Int64) {}
-        mutating func receivedZnode(
-            path: RawSpan, data: RawSpan?, aclIndex: Int64, stat: StatPersisted
-        ) {
-            znodes[Path(Array(copying: path))] = stat.czxid
-        }
-        mutating func receivedEnd() {}
     }
 }
