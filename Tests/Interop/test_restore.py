@@ -1,6 +1,9 @@
 """`aviary restore`: every moment that the files of a server reach, and servers of both kinds that start from it."""
+import contextlib
 import json
 import os
+import pty
+import re
 import shutil
 import subprocess
 import time
@@ -8,6 +11,7 @@ import time
 import pytest
 
 from harness import clients, places
+from harness.slow_disk import SlowDisk
 from harness.waiting import eventually
 from test_change import Launcher
 
@@ -198,6 +202,31 @@ def test_a_restore_continues_above_a_named_zxid(files, make_server, tmp_path):
         assert code == 64 and f"--above is a zxid such as 0x3ea00000005, not {wrong}" in err, err
     assert "--above needs --into DIR" in aviary("restore", files, "--above", hex(seen))[2]
     assert written_after_restore(aviary, files, [server], "--above", hex(seen)) > seen
+
+
+def test_a_terminal_shows_how_far_a_subtree_is_back(make_server, tmp_path):
+    server = make_server("aviary")
+    disk = SlowDisk(server)
+    client = clients.kazoo(server.start().wait_serving().address)
+    client.create("/app/lost", makepath=True)
+    moment = client.create("/app/gone", include_data=True)[1].czxid
+    client.delete("/app", recursive=True)
+    # Work of less than half a second shows nothing.
+    disk.slow(600)
+    master, terminal = pty.openpty()
+    words = ["restore", server.data, "--to", f"{moment:#x}", "--path", "/app", "--server", server.address]
+    with subprocess.Popen([places.aviary_binary(), *words], env=Launcher(tmp_path).environment, stdout=terminal, stderr=terminal) as process:
+        os.close(terminal)
+        shown = b""
+        # Reading fails when the program has closed the terminal.
+        with contextlib.suppress(OSError), open(master, "rb", buffering=0) as screen:
+            while piece := screen.read(4096):
+                shown += piece
+    disk.heal()
+    clients.let_go(client)
+    assert process.returncode == 0, shown
+    # The line is erased before the result.
+    assert re.search(rb"\rchanging, [1-3] of 3 changes, [\d.]+ s\x1b\[K\r\x1b\[K/app is as it was", shown), shown
 
 
 def test_damage_is_named_and_what_lies_before_it_can_be_restored(make_server, tmp_path):
