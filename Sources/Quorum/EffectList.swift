@@ -85,7 +85,8 @@ struct EffectList {
         appended = []
     }
 
-    private mutating func flush() {
+    /// Lets the packets sent so far leave before all later effects.
+    mutating func flush() {
         flushAppended()
         if outgoing.isEmpty { return }
         for (link, bytes, _) in outgoing { list.append(.quorumSend(link, bytes)) }

@@ -217,8 +217,12 @@ final class ReplicaHost {
         case .readMoreLog(let link):
             links?.whenWritten(link) { [weak self] in self?.disk?.logReader.next(link) }
         case .stopReadingLog(let link): disk?.logReader.stop(link)
-        case .membershipProposed(let membership): memberships?.proposed(membership)
+        case .membershipProposed(let membership):
+            // The other servers must learn first that this one is silent while it writes the files.
+            links?.flush()
+            memberships?.proposed(membership)
         case .membershipCommitted(let membership):
+            links?.flush()
             do throws(StorageError) {
                 links?.changed(to: membership)
                 try memberships?.committed(membership)

@@ -14,7 +14,10 @@ extension Leader {
         precondition(proposal.zxid.counter != UInt32.max, "the counter runs over into the epoch")
         lastProposed = proposal.zxid
         // The text is readable: `Preparation` has read the membership text that it wrote.
-        if let membership = proposal.membership { context.propose(membership) }
+        if let membership = proposal.membership {
+            announceFiles(&context)
+            context.propose(membership)
+        }
         context.history.append(proposal)
         context.effects.append(proposal)
         lag.proposed(proposal.zxid, now: context.now)

@@ -34,6 +34,7 @@ extension Leader {
         let successor = successor(at: proposal.zxid, context)
         handOver = nil
         let place = context.committed.member(context.settings.myID)?.quorumEndpoints
+        announceFiles(&context)
         context.activate(context.lastSeen)
         context.effects.addLocal(.deliver(proposal))
         let activation = Activation(leader: successor)

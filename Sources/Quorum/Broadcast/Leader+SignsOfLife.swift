@@ -63,6 +63,14 @@ extension Leader {
         giveSign(&context)
     }
 
+    /// Tells the followers that the next sign may be late, because this server writes the files of its
+    /// members now.
+    mutating func announceFiles(_ context: inout PeerContext) {
+        guard signs.haveBegun else { return }
+        send(SignOfLife(next: Int32(clamping: context.syncTime)), &context)
+        context.effects.flush()
+    }
+
     private mutating func send(_ sign: SignOfLife, _ context: inout PeerContext) {
         let readers = context.signReaders
         ping(&context, sign.data) { $0.phase == .serving && readers.contains($0.server) }

@@ -67,7 +67,9 @@ extension Learner {
 
     /// Logs a proposal; its ACK follows when it is durable.
     mutating func log(_ proposal: Proposal, _ context: inout PeerContext) {
-        if let membership = proposal.membership { context.propose(membership) }
+        if let membership = proposal.membership {
+            announceFiles(&context) { $0.propose(membership) }
+        }
         append(proposal, &context)
         if Mutant.appendAcknowledged.isOn, isServing, !isObserver, let link {
             context.effects.send(link, .ack, proposal.zxid)

@@ -41,7 +41,9 @@ extension Learner {
             end("activation \(zxid) came directly after \(context.history.delivered)")
             return
         }
-        if let membership = proposal.membership { context.activate(membership) }
+        if let membership = proposal.membership {
+            announceFiles(&context) { $0.activate(membership) }
+        }
         context.effects.addLocal(.deliver(proposal))
         observers?.committed(proposal, activation, &context)
         if activation.leader != leader || context.isObserver != isObserver {

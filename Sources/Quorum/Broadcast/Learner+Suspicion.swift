@@ -95,6 +95,14 @@ extension Learner {
         context.effects.send(link, QuorumPacket(.ping, zxid: .zero, data: sign.data))
     }
 
+    /// Tells the leader that this server is busy with the files of its members, which `write` orders.
+    func announceFiles(_ context: inout PeerContext, write: (inout PeerContext) -> Void) {
+        announce(isBusy: true, &context)
+        context.effects.flush()
+        write(&context)
+        announce(isBusy: false, &context)
+    }
+
     private mutating func leaveIfMajorityAgrees(_ context: inout PeerContext) {
         guard let watch else { return }
         let now = context.now
