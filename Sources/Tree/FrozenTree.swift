@@ -93,6 +93,9 @@ package final class FrozenTree {
 }
 
 extension DataTree {
+    /// Whether a frozen tree has not been written to its end.
+    package var isFrozen: Bool { !frozen.isEmpty }
+
     /// Lets all frozen trees write a znode before it changes or is removed.
     @inline(__always)
     func willChange(_ index: ZnodeIndex) {

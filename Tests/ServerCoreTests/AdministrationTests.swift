@@ -159,9 +159,11 @@ struct AdministrationTests {
         while image == nil {
             count += 1
             try server.client().create(Path(Array("/old19/new\(count)".utf8)))
+            // No other snapshot begins meanwhile.
+            server.replica.beginSnapshot()
             image = try server.replica.advance(download, sliceBytes: 100, server.moment)
         }
-        #expect(count > 5 && image?.zxid == zxid)
+        #expect(count > 5 && image?.zxid == zxid && image?.isSaved == true)
         var loader = DatabaseLoader(DataTree(seed: 1))
         loader.reset()
         let bytes = try #require(image).bytes

@@ -2,8 +2,8 @@ import AviaryJute
 
 /// Reads the body of a snapshot from chunks of any size, as they arrive from a disk or a socket.
 ///
-/// The body is the same in both cases: sessions, ACL table, znodes in pre-order, and the path `/`
-/// as the end mark. The caller reads what follows the body: the seals of a file, or the signature
+/// The body is the same in both cases: sessions, ACL table, znodes after their parents, and
+/// the path `/` as the end mark. The caller reads what follows the body: the seals of a file, or the signature
 /// of a stream. `feed` returns the number of bytes that it used.
 ///
 /// The parser reads complete items in place. It copies only an item that the end of a chunk has

@@ -1,6 +1,6 @@
 public import AviaryJute
 
-// Writes the body of a snapshot: sessions, ACL table, each znode in pre-order, end mark. Only the
+// Writes the body of a snapshot: sessions, ACL table, each znode after its parent, end mark. Only the
 // order matters; each call may use another writer, or the same one after emptying it.
 
 extension JuteWriter {

@@ -107,7 +107,7 @@ final class ServerDisk: ReplicaDisk {
 
     func rollLog() { log.roll() }
 
-    func beginSnapshot(_ zxid: Zxid, _ header: [UInt8]) { snapshots.begin(zxid, header) }
+    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]]) { snapshots.begin(zxid, parts) }
     func writeSnapshot(_ chunk: [UInt8]) { snapshots.append(chunk) }
     func finishSnapshot(_ trailer: SnapshotTrailer) { snapshots.finish(trailer) }
     func abandonSnapshot() { snapshots.abandon() }

@@ -47,15 +47,15 @@ final class SnapshotWorker: @unchecked Sendable {
         pool.submit { [self] _ in directories = place }
     }
 
-    func begin(_ zxid: Zxid, _ header: [UInt8]) {
+    func begin(_ zxid: Zxid, _ parts: [[UInt8]]) {
         pool.submit { [self] _ in
             discard()
             do throws(StorageError) {
-                var fresh = try SnapshotFileWriter(
+                writer = try SnapshotFileWriter(
                     zxid, in: directories.snapshots, of: fileSystem, compression: compression)
-                try fresh.append(header)
-                writer = consume fresh
+                for part in parts { try writer?.append(part) }
             } catch {
+                discard()
                 written(error)
             }
         }

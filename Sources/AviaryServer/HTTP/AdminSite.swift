@@ -84,25 +84,12 @@ final class AdminSite: HTTPSite {
         return turns.take { [self] in run(name, request) }.flatMap(finish)
     }
 
-    /// Returns the response; a snapshot takes a turn for each of its slices before that.
+    /// Returns the response to a command, when it has ended.
     @Sendable private func finish(_ outcome: Outcome) -> EventLoopFuture<HTTPResponse> {
-        let response = loop.makePromise(of: HTTPResponse.self)
-        finish(outcome, into: response)
-        return response.futureResult
-    }
-
-    private func finish(_ outcome: Outcome, into response: EventLoopPromise<HTTPResponse>) {
         switch outcome {
-        case .answer(let answer, let name): response.succeed(HTTPResponse(answer, to: name))
+        case .answer(let result, let name): answer(HTTPResponse(result, to: name))
         case .snapshot(let image, let isStreaming):
-            response.succeed(HTTPResponse(image, isStreaming: isStreaming))
-        case .unfinished(let download, let isStreaming):
-            turns.take { [self] in advance(download, isStreaming) }.whenComplete { [self] result in
-                switch result {
-                case .success(let next): finish(next, into: response)
-                case .failure(let error): response.fail(error)
-                }
-            }
+            image.hop(to: loop).map { HTTPResponse($0, isStreaming: isStreaming) }
         }
     }
 
@@ -144,8 +131,7 @@ final class AdminSite: HTTPSite {
     /// Its text is created on the HTTP loop.
     private enum Outcome: Sendable {
         case answer(AdminAnswer, String)
-        case snapshot(SnapshotAnswer, isStreaming: Bool)
-        case unfinished(NIOLoopBound<SnapshotDownload>, isStreaming: Bool)
+        case snapshot(EventLoopFuture<DownloadResult>, isStreaming: Bool)
     }
 
     private func run(_ name: String, _ request: HTTPRequest) -> Outcome {
@@ -222,20 +208,8 @@ final class AdminSite: HTTPSite {
             return .answer(refusal, AdminCommand.snapshot.name)
         }
         do throws(SnapshotRefusal) {
-            let download = NIOLoopBound(try replica.beginDownload(now), eventLoop: host.eventLoop)
-            return .unfinished(download, isStreaming: request.query["streaming"] != "false")
-        } catch {
-            return .answer(error.answer, AdminCommand.snapshot.name)
-        }
-    }
-
-    private func advance(_ download: NIOLoopBound<SnapshotDownload>, _ isStreaming: Bool) -> Outcome
-    {
-        defer { host.value.perform() }
-        do throws(SnapshotRefusal) {
-            let image = try host.value.replica.advance(download.value, Clock.now())
-            return image.map { .snapshot($0, isStreaming: isStreaming) }
-                ?? .unfinished(download, isStreaming: isStreaming)
+            let image = host.value.complete(try replica.beginDownload(now))
+            return .snapshot(image, isStreaming: request.query["streaming"] != "false")
         } catch {
             return .answer(error.answer, AdminCommand.snapshot.name)
         }
@@ -271,14 +245,23 @@ extension HTTPResponse {
     }
 
     /// Creates the response to `snapshot`, which has the file if `isStreaming` is true.
-    fileprivate init(_ image: SnapshotAnswer, isStreaming: Bool) {
-        let bytes = image.bytes
-        if isStreaming {
-            self.init(.ok, "application/octet-stream", bytes: bytes)
-        } else {
-            self.init(AdminAnswer(error: nil), to: AdminCommand.snapshot.name)
+    fileprivate init(_ result: DownloadResult, isStreaming: Bool) {
+        let name = AdminCommand.snapshot.name
+        switch result {
+        case .failure(let refusal): self.init(refusal.answer, to: name)
+        case .success(let image) where !isStreaming && !image.isSaved:
+            let reason =
+                "the server has lost its leader during the snapshot, and has written no file"
+            self.init(AdminAnswer(error: reason, status: 503), to: name)
+        case .success(let image):
+            let bytes = image.bytes
+            if isStreaming {
+                self.init(.ok, "application/octet-stream", bytes: bytes)
+            } else {
+                self.init(AdminAnswer(error: nil), to: name)
+            }
+            headers.add(name: "last_zxid", value: "0x\(image.zxid.hex)")
+            headers.add(name: "snapshot_size", value: "\(bytes.count)")
         }
-        headers.add(name: "last_zxid", value: "0x\(image.zxid.hex)")
-        headers.add(name: "snapshot_size", value: "\(bytes.count)")
     }
 }

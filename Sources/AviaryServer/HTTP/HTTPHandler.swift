@@ -24,6 +24,8 @@ final class HTTPHandler: ChannelInboundHandler {
     /// Whether the whole request arrived before the limit was known.
     private var hasEnded = false
     private var isTooLarge = false
+    /// Whether the client waits for the site, and so is not idle.
+    private var isAwaitingAnswer = false
 
     init(_ site: any HTTPSite, isCrowded: Bool) {
         self.site = site
@@ -93,8 +95,10 @@ final class HTTPHandler: ChannelInboundHandler {
                 context)
         }
         let both = NIOLoopBound((self, context), eventLoop: context.eventLoop)
+        isAwaitingAnswer = true
         site.respond(request).hop(to: context.eventLoop).whenComplete { result in
             let (this, context) = both.value
+            this.isAwaitingAnswer = false
             switch result {
             case .success(let response): this.write(response, head, context)
             case .failure(let error):
@@ -128,7 +132,9 @@ final class HTTPHandler: ChannelInboundHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         // Closes the connection of a client that was idle for too long.
-        if event is IdleStateHandler.IdleStateEvent { return context.close(promise: nil) }
+        if event is IdleStateHandler.IdleStateEvent, !isAwaitingAnswer {
+            return context.close(promise: nil)
+        }
         if case .handshakeCompleted = event as? TLSUserEvent {
             isSecure = true
             subject = context.channel.pipeline.peerSubject

@@ -23,7 +23,7 @@ final class ReplicaHost {
     private var waitingEvents = 0
     /// So many clients at most wait for each other's requests.
     private static let waitingEventsMax = 16
-    private var isStopped = false
+    private(set) var isStopped = false
     var disk: ServerDisk?
     /// Writes down where clients come from; nil if `aviary.recordClients` is off.
     var clientRecorder: ClientRecorder?

@@ -10,6 +10,8 @@ import Tree
 package struct SnapshotAnswer: Sendable {
     /// The last transaction in the snapshot.
     package let zxid: Zxid
+    /// Whether the server also writes it to its own disk.
+    package fileprivate(set) var isSaved = false
     fileprivate let trailer: SnapshotTrailer
     fileprivate var slices: [[UInt8]]
 
@@ -43,6 +45,8 @@ extension Replica {
         guard hasService, !isReadOnly else { throw SnapshotRefusal(answer: .notServing) }
         var header = JuteWriter(capacity: 1024)
         header.writeSnapshotSessions(sessions.sorted)
+        // A snapshot in the background is older than this one, and no other begins before its end.
+        abandonSnapshot()
         disk.rollLog()
         log(.info, "Snapshotting: \(lastZxid) for an administrator")
         let answer = SnapshotAnswer(
@@ -69,17 +73,20 @@ extension Replica {
         if progress == .complete { slice.writeSnapshotEnd() }
         download.answer.slices.append(slice.copyBytes())
         guard progress == .complete else { return nil }
-        // A server that has lost its leader meanwhile may be about to truncate its files.
-        if hasService, !isReadOnly { save(download.answer) }
+        download.answer.isSaved = save(download.answer)
         return download.answer
     }
 
-    private func save(_ answer: SnapshotAnswer) {
-        // The disk writes one snapshot at a time.
-        abandonSnapshot()
-        disk.beginSnapshot(answer.zxid, [])
-        for slice in answer.slices { disk.writeSnapshot(slice) }
+    /// Returns whether the snapshot goes to the disk.
+    private func save(_ answer: SnapshotAnswer) -> Bool {
+        // Without a leader the server may be about to truncate its files. And the log before a newer
+        // snapshot may be gone.
+        guard hasService, !isReadOnly, answer.zxid >= database.newestSnapshot?.zxid ?? .zero else {
+            return false
+        }
+        disk.beginSnapshot(answer.zxid, answer.slices)
         disk.finishSnapshot(answer.trailer)
-        database.saved(max(answer.zxid, database.newestSnapshot?.zxid ?? .zero), now)
+        database.saved(answer.zxid, now)
+        return true
     }
 }

@@ -52,14 +52,14 @@ extension Replica {
     /// Starts a snapshot, unless one is being written.
     func beginSnapshot() {
         disk.rollLog()
-        guard snapshots.cursor == nil else { return }
+        guard snapshots.cursor == nil, !tree.isFrozen else { return }
         let cursor = tree.startSnapshot()
         var header = JuteWriter(capacity: 1024)
         header.writeSnapshotSessions(sessions.sorted)
         cursor.writeACLTable(to: &header)
         log(.info, "Snapshotting: \(cursor.start)")
         let name = Mutant.snapshotNamedAhead.isOn ? peer?.lastLogged : cursor.start
-        disk.beginSnapshot(name ?? cursor.start, header.copyBytes())
+        disk.beginSnapshot(name ?? cursor.start, [header.copyBytes()])
         snapshots.cursor = cursor
         snapshots.isReady = true
         snapshots.startedAt = now.monotonicMilliseconds

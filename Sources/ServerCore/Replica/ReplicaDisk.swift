@@ -40,8 +40,8 @@ package protocol ReplicaDisk: AnyObject {
 
     /// Begins a snapshot named after `zxid`, which is written in the background.
     ///
-    /// `header`: the first part of its body, with the sessions and the ACL table.
-    func beginSnapshot(_ zxid: Zxid, _ header: [UInt8])
+    /// `parts`: the first parts of its body, at least the sessions and the ACL table.
+    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]])
     /// Queues more of the snapshot's body.
     ///
     /// `Replica.snapshotChunkWritten` asks for the next part.

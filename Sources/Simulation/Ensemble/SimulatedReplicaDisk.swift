@@ -246,13 +246,13 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         purgeIfMany()
     }
 
-    func beginSnapshot(_ zxid: Zxid, _ header: [UInt8]) {
+    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]]) {
         fileSystem.activity = .snapshotting
         defer { fileSystem.activity = nil }
         snapshot = SnapshotBox()
         snapshot.writer = try? SnapshotFileWriter(
             zxid, in: directories.snapshots, of: fileSystem)
-        try? snapshot.writer?.append(header)
+        try? snapshot.writer?.append(Array(parts.joined()))
     }
 
     func writeSnapshot(_ chunk: [UInt8]) {
