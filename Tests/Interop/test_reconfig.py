@@ -11,6 +11,7 @@ from kazoo.security import make_digest_acl_credential
 
 from harness import clients, places, trees
 from harness.server import Server
+from harness.slow_disk import SlowDisk
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.budget(150)
@@ -327,6 +328,24 @@ def test_one_change_can_replace_the_whole_list_of_members(dynamic, kazoo, compos
     for number in (1, 2, 4):
         eventually(lambda: {"/before", "/without-three", "/and-three-stopped", "/observed"} <= trees.dump(ensemble[number]).keys(),
                    20, f"all znodes on server {number}")
+
+
+@pytest.mark.ours
+def test_a_slow_disk_of_the_leader_causes_no_election(tmp_path, started, kazoo):
+    """One sync takes longer than the followers wait for a sign of life."""
+    ensemble = Dynamic(tmp_path, started, ["aviary"] * 3, {**DYNAMIC, "aviary.leaderTimeoutMs": 1500, "syncLimit": 30})
+    disks = {number: SlowDisk(ensemble[number]) for number in (1, 2, 3)}
+    for server in [ensemble[number].start() for number in disks]:
+        server.wait_serving()
+    disk = disks[ensemble.leader()]
+    client = kazoo(ensemble.addresses(1), timeout=40)
+    epoch = client.set("/", b"").mzxid >> 32
+    disk.slow(2000)
+    # The disks of the followers are enough for a write. The leader must write the files of its members itself.
+    client.set("/", b"")
+    client.reconfig(joining=f"server.4={ensemble.line('observer')}", leaving=None, new_members=None)
+    disk.heal()
+    assert client.set("/", b"").mzxid >> 32 == epoch
 
 
 @pytest.mark.ours  # Apache ZooKeeper's mntr does not show the number of open proposals
