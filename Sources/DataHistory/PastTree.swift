@@ -56,7 +56,11 @@ package enum PastTree {
 extension Restoration {
     /// Returns a znode and all below it as they were at the moment, by path; none if it was not
     /// there.
-    package func znodes(below top: Path) throws -> [Path: PastZnode] {
+    ///
+    /// `advanced` gets the number of znodes so far, now and then.
+    package func znodes(
+        below top: Path, advanced: (Int) -> Void = { _ in }
+    ) throws -> [Path: PastZnode] {
         let (tree, _) = try PastTree.load(snapshot, place.logs, in: place.fileSystem) { _ in
             target
         }
@@ -68,6 +72,7 @@ extension Restoration {
             found[path] = PastZnode(
                 data: tree.data(of: index), acl: tree.acl(of: index),
                 kind: OwnerKind(tree.persistedStat(of: index).ephemeralOwner), children: children)
+            if found.count % 1024 == 0 { advanced(found.count) }
             left += children.map(path.appending)
         }
         return found

@@ -121,12 +121,12 @@ struct BackupCommand: AsyncParsableCommand {
         if directory != nil {
             let word = ShellWord.quoted(folder)
             Program.note(
-                "To restore a moment: aviary restore \(word) --to 2026-12-23T06:17 \(target)")
+                "To restore a moment: aviary restore \(word) --to TIME \(target)")
         }
         if command != nil {
             Program.note(
                 "To restore from the stream: unpack it with 'tar -x' in an empty folder, then: "
-                    + "aviary restore FOLDER --to 2026-12-23T06:17 \(target)")
+                    + "aviary restore FOLDER --to TIME \(target)")
         }
     }
 

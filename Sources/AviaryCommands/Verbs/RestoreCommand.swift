@@ -236,7 +236,9 @@ extension RestoreCommand {
             let restoration = try find()
             let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
             if let part = part(of: restoration) { Program.note(part) }
-            let past = try restoration.znodes(below: top)
+            let past = try restoration.znodes(below: top) {
+                ReadingLine.show("collecting", detail: ", \($0) znodes so far")
+            }
             let way = SubtreeReturn(
                 top, to: past, through: ZnodeRequests(session, chroot: chroot))
             let plan = try await way.plan {
