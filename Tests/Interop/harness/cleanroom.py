@@ -1,6 +1,8 @@
 """A Debian or Ubuntu with nothing but its essential packages and systemd, on which a test installs Aviary. See also booted.py."""
 import fcntl
 import os
+import platform
+import shutil
 import subprocess
 
 from harness import places
@@ -8,6 +10,8 @@ from harness import places
 BASE = places.TOOLS / "debian-12"
 # No test downloads this one, because Debian has no keys for its packages.
 UBUNTU = places.TOOLS / "ubuntu-22.04"
+# The oldest C library that the packages support, from conda-forge.
+OLDEST = places.TOOLS / "glibc-2.34"
 # The packages of Debian's cron. A test that needs it installs them.
 CRON = places.TOOLS / "debian-cron"
 DEBOOTSTRAP = ("debootstrap", "--variant=minbase", "--include=systemd-sysv,dbus")
@@ -61,16 +65,26 @@ def download():
     raise AssertionError(f"debootstrap failed three times. Its last lines:\n{done.stdout[-3000:]}")
 
 
+def oldest_library():
+    """Returns a folder with the files of glibc 2.34, and libgcc_s, which glibc itself needs. micromamba downloads them once."""
+    folder = OLDEST / f"{platform.machine()}-conda-linux-gnu/sysroot/lib64"
+    if not (folder / "libgcc_s.so.1").exists():
+        package = "sysroot_linux-64" if platform.machine() == "x86_64" else f"sysroot_linux-{platform.machine()}"
+        subprocess.run(["micromamba", "create", "-q", "-y", "-p", OLDEST, "-c", "conda-forge", f"{package}=2.34", "libgcc"], check=True)
+        shutil.copy(OLDEST / "lib/libgcc_s.so.1", folder)
+    return folder
+
+
 def environment(folders, base=BASE):
     """The variables that COPY needs. `folders`: path there, path here. `base`: BASE or UBUNTU."""
     return dict(os.environ, BASE=str(base), FOLDERS="\n".join(f"{there} {here}" for there, here in folders.items()))
 
 
-def run(script, artefacts, base=BASE):
+def run(script, artefacts, base=BASE, folders=None):
     """Runs a shell script as root in a new copy, without systemd and without a network. The folder `artefacts` is
-    /artefacts there. Returns what the script printed; all its processes have ended then."""
+    /artefacts there, and `folders` has others. Returns what the script printed; all its processes have ended then."""
     words = ["unshare", "--mount", "--propagation", "private", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", ENTER]
-    done = subprocess.run(words, env=environment({"/artefacts": artefacts}, base) | {"SCRIPT": script}, text=True,
+    done = subprocess.run(words, env=environment({"/artefacts": artefacts, **(folders or {})}, base) | {"SCRIPT": script}, text=True,
                           stdin=subprocess.DEVNULL, capture_output=True)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
