@@ -156,8 +156,7 @@ extension Leader {
         _ packet: QuorumPacket, at index: Int, _ context: inout PeerContext
     ) {
         if let sign = SignOfLife(data: packet.data) {
-            learners[index].isBusy = sign.next > 0
-            return
+            return learner(at: index, isBusy: sign.next > 0, context)
         }
         guard let touches = packet.touches else { return drop(learners[index].link, &context) }
         let round = min(packet.zxid.rawValue, syncs.sent)

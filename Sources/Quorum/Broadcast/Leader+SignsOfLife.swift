@@ -67,8 +67,19 @@ extension Leader {
     /// members now.
     mutating func announceFiles(_ context: inout PeerContext) {
         guard signs.haveBegun else { return }
-        send(SignOfLife(next: Int32(clamping: context.syncTime)), &context)
+        let wasBusy = signs.isBusy
+        announce(isBusy: true, &context)
+        signs.isBusy = wasBusy && signs.haveBegun
         context.effects.flush()
+    }
+
+    /// Handles the word of a learner that it begins or ends long work.
+    mutating func learner(at index: Int, isBusy: Bool, _ context: PeerContext) {
+        // Its answers to the pings of that time come after this word.
+        if learners[index].isBusy, !isBusy, signs.majority != nil {
+            signs.majority = context.silenceWatch(promise: 0)
+        }
+        learners[index].isBusy = isBusy
     }
 
     private mutating func send(_ sign: SignOfLife, _ context: inout PeerContext) {
