@@ -1,8 +1,8 @@
 // Writes the tree as it was at one moment, while it changes. Such a snapshot needs no log.
 //
 // The walk goes through the records by their index. A znode that is about to change or to be
-// removed is written at once, and the walk leaves it out later. So is each ancestor that has not
-// been written yet: a snapshot needs no other order than a parent before its children.
+// removed is written at once, and the walk leaves it out later. Its ancestors are written first,
+// because a snapshot must have each parent before its children. It needs no other order.
 
 package import AviaryJute
 import AviaryRecords

@@ -73,9 +73,9 @@ extension Leader {
         context.effects.flush()
     }
 
-    /// Handles the word of a learner that it begins or ends long work.
+    /// Handles the message that a learner begins or ends long work.
     mutating func learner(at index: Int, isBusy: Bool, _ context: PeerContext) {
-        // Its answers to the pings of that time come after this word.
+        // The learner answers the waiting pings only after this message, so the silence begins anew.
         if learners[index].isBusy, !isBusy, signs.majority != nil {
             signs.majority = context.silenceWatch(promise: 0)
         }

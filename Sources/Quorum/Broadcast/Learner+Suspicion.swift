@@ -95,7 +95,9 @@ extension Learner {
         context.effects.send(link, QuorumPacket(.ping, zxid: .zero, data: sign.data))
     }
 
-    /// Tells the leader that this server is busy with the files of its members, which `write` orders.
+    /// Tells the leader that this server is busy while it writes the files of its members.
+    ///
+    /// `write` adds the effect that writes them.
     func announceFiles(_ context: inout PeerContext, write: (inout PeerContext) -> Void) {
         announce(isBusy: true, &context)
         context.effects.flush()

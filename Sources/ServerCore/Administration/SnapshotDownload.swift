@@ -77,7 +77,7 @@ extension Replica {
         return download.answer
     }
 
-    /// Returns whether the snapshot goes to the disk.
+    /// Queues the snapshot for the disk if that is safe, and returns whether it has done so.
     private func save(_ answer: SnapshotAnswer) -> Bool {
         // Without a leader the server may be about to truncate its files. And the log before a newer
         // snapshot may be gone.
