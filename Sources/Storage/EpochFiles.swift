@@ -91,8 +91,10 @@ package struct EpochFiles: Sendable {
                     .refused,
                     "says epoch \(current), but the log holds transactions of epoch \(logged)",
                     path: currentPath,
-                    advice: "the files come from different servers or times: move version-2 away "
-                        + "and let the ensemble send the database")
+                    advice: "the files come from different servers or times, or the server has run "
+                        + "standalone. If other servers have the data, move version-2 away, and "
+                        + "they send the database. If this server has the only data, remove "
+                        + "currentEpoch and acceptedEpoch")
             }
             try writeCurrent(current)
         }

@@ -65,6 +65,10 @@ extension Replica {
     /// Ephemerals of sessions that no longer exist are deleted: the transaction that closed such a
     /// session was lost with an old log.
     private func startAlone(_ report: RecoveryReport) throws(StorageError) {
+        // As the first leader of such a history does. The epoch files stay behind, so that the server
+        // cannot bring this epoch into an ensemble that has got the same history.
+        let clock = Epoch(ofClock: now.wallMilliseconds)
+        if report.needsEpochOfClock, clock > lastZxid.epoch { database.begin(clock) }
         writes.lastZxid = lastZxid
         role = .standalone
         events.noteRole(role, now)
@@ -127,10 +131,7 @@ extension Replica {
             committedLog: report.recent.map { Proposal(zxid: $0.zxid, bytes: $0.bytes) },
             aheadThrough: database.aheadThrough,
             acceptedEpoch: epochs.accepted, currentEpoch: epochs.current)
-        // A history that all servers have got at once has an epoch from the clock already.
-        if let last = report.recent.last.flatMap({ try? Transaction(decoding: $0.bytes) })?.header,
-            last.cxid == .restored, last.zxid.epoch < Epoch(ofClock: last.time)
-        {
+        if report.needsEpochOfClock {
             history.restoredClock = now.wallMilliseconds - now.monotonicMilliseconds
         }
         return history
@@ -219,5 +220,16 @@ extension Replica {
             return
         }
         database.install(new, now)
+    }
+}
+
+extension RecoveryReport {
+    /// Whether the history ends with its restoration, and has no epoch from the clock yet.
+    ///
+    /// A history that all servers have got at once has one.
+    fileprivate var needsEpochOfClock: Bool {
+        guard let last = recent.last.flatMap({ try? Transaction(decoding: $0.bytes) })?.header
+        else { return false }
+        return last.cxid == .restored && last.zxid.epoch < Epoch(ofClock: last.time)
     }
 }
