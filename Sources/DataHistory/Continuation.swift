@@ -30,6 +30,9 @@ package struct Continuation {
         self.time = time
     }
 
+    /// The epoch in which the history ends.
+    package var epoch: Epoch { restoration.epoch(at: time) }
+
     /// Writes the history into the directories of a server, which hold no history.
     package func write(to directories: DataDirectories, in fileSystem: any FileSystem) throws {
         try restoration.write(to: directories, in: fileSystem, ending: endedSessions, at: time)

@@ -252,6 +252,12 @@ package struct Restoration {
         }
     }
 
+    /// Returns the epoch of a history that is written at `time` (milliseconds since 1970).
+    package func epoch(at time: Int64) -> Epoch {
+        let known = max(max(end, target).epoch, latestEpoch)
+        return Epoch(restoringAfter: known, at: reachesAllServers ? time : 0)
+    }
+
     /// Writes the history into the directories of a server, which hold no history.
     ///
     /// Its last transactions have higher numbers than clients may have seen, and the time `now`
@@ -277,8 +283,7 @@ package struct Restoration {
                     path: directory + "/" + name)
             }
         }
-        let known = max(max(end, target).epoch, latestEpoch)
-        let epoch = Epoch(restoringAfter: known, at: reachesAllServers ? time : 0)
+        let epoch = epoch(at: time)
         var log = TransactionLog(in: directories.logs, of: fileSystem)
         var scan = try LogScan(place.logs, from: snapshot.zxid.next, in: place.fileSystem)
         var size = 0

@@ -185,8 +185,10 @@ def files(make_server):
     return server.data
 
 
-def test_a_second_restore_of_the_same_files_continues_above_the_first(files, make_ensemble, tmp_path):
-    aviary, servers = Launcher(tmp_path), list(make_ensemble(["aviary"] * 3))
+@pytest.mark.parametrize("is_alone", [False, True], ids=["ensemble", "standalone"])
+def test_a_second_restore_of_the_same_files_continues_above_the_first(is_alone, files, make_ensemble, make_server, tmp_path):
+    aviary = Launcher(tmp_path)
+    servers = [make_server("aviary", folder="restored")] if is_alone else list(make_ensemble(["aviary"] * 3))
     first = written_after_restore(aviary, files, servers)
     for server in servers:
         shutil.rmtree(server.data / "version-2")
@@ -195,8 +197,40 @@ def test_a_second_restore_of_the_same_files_continues_above_the_first(files, mak
     assert written_after_restore(aviary, files, servers) >> 32 > first >> 32
 
 
+def test_a_restored_server_that_has_run_standalone_brings_no_epoch_into_an_ensemble(files, make_ensemble, make_server, tmp_path):
+    """With that epoch, it would win an election against servers that have got the same data, and more writes since."""
+    alone, (member, *others) = make_server("aviary", folder="restored"), make_ensemble(["aviary"] * 3)
+    first = written_after_restore(Launcher(tmp_path), files, [alone])
+    # A restart continues the epoch.
+    client = clients.kazoo(alone.start().wait_serving().address)
+    assert client.set("/kept", b"3").mzxid >> 32 == first >> 32
+    clients.let_go(client)
+    alone.stop()
+    shutil.copytree(alone.data / "version-2", member.data / "version-2", dirs_exist_ok=True)
+    assert member.start().process.wait(30) != 0
+    assert "If this server has the only data, remove currentEpoch and acceptedEpoch" in member.log()
+    for name in ("currentEpoch", "acceptedEpoch"):
+        (member.data / "version-2" / name).unlink()
+    for server in (member, *others):
+        server.start()
+    client = clients.kazoo(others[0].wait_serving().address)
+    assert client.get("/kept")[0] == b"3"
+    clients.let_go(client)
+
+
+def test_a_restore_says_when_the_clock_cannot_help(files, make_server, tmp_path):
+    aviary, server = Launcher(tmp_path), make_server("aviary", folder="restored")
+    assert "--above" not in aviary("restore", files, "--into", server.data, "--plan")[2]
+    seen = written_after_restore(aviary, files, [server])
+    words = ["restore", server.data, "--into", tmp_path / "again", "--plan"]
+    code, _, err = aviary(*words)
+    assert code == 0 and "If other servers have already started from these files, add --above ZXID" in err, err
+    assert "--above" not in aviary(*words, "--above", hex(seen))[2]
+
+
 def test_a_restore_continues_above_a_named_zxid(files, make_server, tmp_path):
-    aviary, server, seen = Launcher(tmp_path), make_server("aviary", folder="restored"), 5000 << 32 | 7
+    # The clock reaches this epoch in 2054.
+    aviary, server, seen = Launcher(tmp_path), make_server("aviary", folder="restored"), 900_000_000 << 32 | 7
     for wrong in ("2026-12-23T06:17", "soon", "0x7fffffff00000000"):
         code, _, err = aviary("restore", files, "--into", server.data, "--above", wrong)
         assert code == 64 and f"--above is a zxid such as 0x3ea00000005, not {wrong}" in err, err

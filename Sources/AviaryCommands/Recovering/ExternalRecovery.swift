@@ -31,8 +31,8 @@ struct ExternalRecovery {
         }
     }
 
-    /// Writes the history into empty data directories; clients have seen zxids of the epoch `seen`.
-    func write(into paths: [String], above seen: Epoch) throws {
+    /// Writes the history into empty data directories, above the zxid that the user has named.
+    func write(into paths: [String], above seen: SeenOptions) throws {
         let best = servers.disks.remains[bill.source]
         let source = servers.disks.sources[bill.source]
         guard let snapshot = best.snapshot else {
@@ -40,9 +40,10 @@ struct ExternalRecovery {
         }
         let history = try Continuation(
             source.place, from: snapshot, to: bill.last,
-            after: max(servers.disks.latestEpoch, seen),
+            after: max(servers.disks.latestEpoch, seen.epoch),
             endedSessions: bill.endsSessions ? best.sessions : [],
             at: Int64(MachineProbe.time * 1000))
+        seen.noteIfNeeded(for: history.epoch)
         for path in paths {
             let directories = DataDirectories(data: Program.absolute(path))
             try history.write(to: directories, in: POSIXFileSystem())

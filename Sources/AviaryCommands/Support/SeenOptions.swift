@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryRecords
 import DataHistory
+import ServerHosts
 
 /// The option with which a user names a zxid that the files do not show.
 struct SeenOptions: ParsableArguments {
@@ -24,5 +25,15 @@ struct SeenOptions: ParsableArguments {
     var epoch: Epoch {
         guard case .zxid(let zxid)? = above.flatMap({ Moment($0) }) else { return .zero }
         return zxid.epoch
+    }
+
+    /// Tells the user if the clock cannot put a history of this epoch above an earlier one from the same
+    /// files.
+    func noteIfNeeded(for epoch: Epoch) {
+        guard above == nil, epoch >= Epoch(ofClock: Int64(MachineProbe.time * 1000)) else { return }
+        Program.note(
+            "the zxids of these files are ahead of the clock, as shortly after a restore. If other "
+                + "servers have already started from these files, add --above ZXID, with their last "
+                + "zxid. Otherwise their clients refuse the new servers")
     }
 }

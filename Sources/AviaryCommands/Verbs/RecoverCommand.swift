@@ -205,7 +205,7 @@ struct RecoverCommand: ParsableCommand {
                 "nothing was written. To continue without these writes: \(command)"
                     + RecoverCommand.option(lost: lost) + " --accept-loss")
         }
-        try recovery.write(into: into, above: seen.epoch)
+        try recovery.write(into: into, above: seen)
         Program.note(recovery.nextSteps(into, without: lost))
     }
 }

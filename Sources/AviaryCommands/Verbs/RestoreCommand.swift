@@ -75,6 +75,7 @@ struct RestoreCommand: AsyncParsableCommand {
             // From here on, nothing may end this early, also not a reader that has seen enough.
             Program.showAndGoOn(
                 account(of: restoration, into.isEmpty ? later(than: restoration) : nil))
+            if !into.isEmpty { seen.noteIfNeeded(for: restoration.epoch(at: 0)) }
             if isOnlyPlanned { return }
             // All servers need the same history, to the last byte.
             let now = Int64(MachineProbe.time * 1000)
