@@ -263,6 +263,20 @@ def test_an_interrupted_recovery_is_undone_if_the_lost_servers_come_back(aviary,
     assert len(aviary.servers()) == 4 and not (aviary.home / "5").exists()
 
 
+def test_a_second_attempt_that_needs_fewer_new_servers_leaves_no_folder(aviary, kazoo):
+    aviary.do("up", "--detach", "--ensemble", "orders", "-n", "5")
+    kazoo(aviary.addresses()).create("/kept", b"1")
+    aviary.do("wait", "--for", "synced")
+    copies = crash(aviary, 2, 3, 4, 5)
+    # The last new server cannot get its data.
+    (aviary.home / "9/data/identity/full").mkdir(parents=True)
+    assert aviary("recover", "--lost", "2,3,4,5", "--accept-loss")[0] and (aviary.home / "1/data/before-recovery-1").exists()
+    shutil.copytree(copies[0] / "data", aviary.home / "2/data")
+    aviary.do("recover", "--lost", "3,4,5", "--accept-loss")
+    assert {int(each.name) for each in aviary.home.glob("[0-9]")} == set(aviary.servers()) == {1, 2, 6, 7, 8}
+    assert kazoo(aviary.addresses()).get("/kept")[0] == b"1"
+
+
 def test_a_disk_that_stays_lost_does_not_prevent_the_undo(aviary, kazoo):
     aviary.do("up", "--detach", "--ensemble", "orders", "-n", "5")
     kazoo(aviary.addresses()).create("/kept", b"1")

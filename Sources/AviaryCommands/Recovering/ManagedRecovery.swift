@@ -224,7 +224,7 @@ struct ManagedRecovery {
                 Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
             }
         }
-        try putSuccessorsAside()
+        try putAside(earlierSuccessors())
         try folder.forgetNextIdentity()
         return Complaint(
             "servers that were lost are back, and a majority has every acknowledged write. The "
@@ -232,15 +232,23 @@ struct ManagedRecovery {
                 + folder.name)
     }
 
-    /// Puts aside what the interrupted recovery has prepared for new servers.
-    private func putSuccessorsAside() throws {
-        guard let note else { return }
+    /// Returns a spec with the new servers of the interrupted recovery, without those that `next` has
+    /// too; nil if there was no such recovery.
+    private func earlierSuccessors(besides next: [ServerSpec] = []) throws -> EnsembleSpec? {
+        guard let note else { return nil }
         var former = request
         former.lost = note.lost
-        let spec = try ManagedRecovery(found, former).nextSpec().spec
-        let known = found.spec.servers.map(\.id)
-        for server in spec.servers where !known.contains(server.id) {
-            try putAside(server, of: spec, at: note.attempt.bill.last)
+        var spec = try ManagedRecovery(found, former).nextSpec().spec
+        let known = (found.spec.servers + next).map(\.id)
+        spec.servers.removeAll { known.contains($0.id) }
+        return spec
+    }
+
+    /// Puts aside what the interrupted recovery has prepared for these servers.
+    private func putAside(_ successors: EnsembleSpec?) throws {
+        guard let note, let successors else { return }
+        for server in successors.servers {
+            try putAside(server, of: successors, at: note.attempt.bill.last)
         }
     }
 
@@ -260,6 +268,7 @@ struct ManagedRecovery {
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()
         notes.forEach(Program.note)
+        let unused = try earlierSuccessors(besides: spec.servers)
         let switches = spec.servers.map {
             DataSwitch(ServerFolder($0, of: spec, in: folder.path))
         }
@@ -279,6 +288,8 @@ struct ManagedRecovery {
         try found.forgetRestore()
         try retireLost(at: best.last)
         try folder.save(spec)
+        // Not earlier: another attempt would then choose other ids.
+        try putAside(unused)
         return try start(spec)
     }
 
