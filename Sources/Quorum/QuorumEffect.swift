@@ -51,7 +51,8 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Blocks and saves a durable snapshot of the database in memory, at its present zxid. Log
     /// segments that a restart would replay over the snapshot are moved away.
     case saveSnapshot(Zxid)
-    /// Sends the present tree on this quorum link, before any later effect.
+    /// Sends the present tree on this quorum link, before all later packets of the link. If that
+    /// takes long, `snapshotAdvanced` reports the progress.
     case sendSnapshot(LinkID, zxid: Zxid)
 
     /// Reads the durable transactions after `after` and up to `through` from the log on disk,

@@ -161,6 +161,12 @@ extension QuorumPeer {
         settle()
     }
 
+    /// Handles another slice of the snapshot that `sendSnapshot` asked for.
+    package mutating func snapshotAdvanced(_ link: LinkID, now: Int64) {
+        leader?.snapshotAdvanced(link, now: now)
+        learner?.observers?.snapshotAdvanced(link, now: now)
+    }
+
     /// Handles the end of `loadSnapshot`; `succeeded` is false if the stream held no database.
     package mutating func snapshotLoaded(_ succeeded: Bool, now: Int64) {
         context.now = now

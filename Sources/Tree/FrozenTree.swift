@@ -53,7 +53,8 @@ final class FrozenZnodes {
 
 /// A tree as it was at one moment, which its owner writes in slices between transactions.
 ///
-/// The owner must take all slices, because the tree keeps the changed znodes until then.
+/// The owner must take all slices or call `abandon`, because the tree keeps the changed znodes until
+/// then.
 package final class FrozenTree {
     private let tree: DataTree
     private let znodes: FrozenZnodes
@@ -82,9 +83,12 @@ package final class FrozenTree {
         }
         FrozenTree.move(&znodes.output, to: &writer)
         guard position == znodes.recordCount else { return .more }
-        tree.frozen.removeAll { $0 === znodes }
+        abandon()
         return .complete
     }
+
+    /// Lets the tree keep no more znodes for this snapshot.
+    package func abandon() { tree.frozen.removeAll { $0 === znodes } }
 
     private static func move(_ source: inout JuteWriter, to target: inout JuteWriter) {
         target.writeBytes(source.bytes)

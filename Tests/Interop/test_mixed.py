@@ -206,6 +206,26 @@ def test_snapshot_synchronizes_an_empty_server(make_ensemble, under_test, laggin
     assert trees.difference(before, trees.dump(ensemble[2])) == {}, "the server lost data of the leader's snapshot"
 
 
+@pytest.mark.ours
+@pytest.mark.parametrize("lagging", ["aviary", "apache"])
+def test_a_snapshot_of_many_slices_synchronizes_a_server_while_a_client_writes(make_ensemble, lagging):
+    ensemble = make_ensemble(["aviary", lagging, "aviary"], config={"snapshotSizeFactor": "-1"}).start_led_by(3)
+    ensemble[2].stop()
+    write(ensemble[3], "/large", 40, size=300_000)
+    for path in (ensemble[2].data / "version-2").iterdir():
+        path.unlink()
+    snapshots = ensemble[3].log.count("Sending snapshot")
+    ensemble[2].start()
+    session, count = ensemble[3].session(), 0
+    while ensemble[2].mode() != "follower":
+        for _ in range(100):
+            count += 1
+            assert trees.create(session, f"/large-{count % 40}/{count}") == f"/large-{count % 40}/{count}"
+    session.close()
+    assert ensemble[3].log.count("Sending snapshot") == snapshots + 1
+    assert_equal(ensemble)
+
+
 @pytest.mark.parametrize("meanwhile", [False, True], ids=["nothing-since", "a-new-epoch-with-writes-since"])
 @pytest.mark.parametrize("lonely", ["ours", "apache"])
 def test_transaction_that_only_a_dead_leader_had_logged_is_removed(make_ensemble, under_test, lonely, meanwhile):

@@ -23,6 +23,8 @@ final class ScriptedLeader {
     private(set) var dialCount = 0
     /// The bytes that the follower has sent since the last `takePackets`.
     private var said: [UInt8] = []
+    /// The bytes that the follower has sent to its observers.
+    private(set) var observed: [LinkID: [UInt8]] = [:]
     /// The bytes that the follower has sent to its clients.
     private(set) var output: [ConnectionID: [UInt8]] = [:]
     /// The bytes from clients that the follower has not consumed.
@@ -103,13 +105,19 @@ final class ScriptedLeader {
     /// Connects an observer to the follower, and brings it up to date with a history that ends at
     /// `last`.
     func observer(_ id: ServerID, _ epoch: Epoch, last: Zxid) -> LinkID {
+        let link = introduce(id, last: last)
+        send(QuorumPacket(.ack, zxid: epoch.start), on: link)
+        return link
+    }
+
+    /// Connects an observer to the follower, which then begins to send what follows `last`.
+    func introduce(_ id: ServerID, last: Zxid) -> LinkID {
         let link = replica.newLink()
         replica.quorumAccepted(link, now)
         var info = JuteWriter()
         LearnerInfo(server: id, configVersion: 0).write(to: &info)
         send(QuorumPacket(.observerInfo, zxid: .zero, data: info.copyBytes()), on: link)
         send(QuorumPacket(.ackEpoch, zxid: last, data: [0, 0, 0, 0]), on: link)
-        send(QuorumPacket(.ack, zxid: epoch.start), on: link)
         return link
     }
 
@@ -222,6 +230,7 @@ final class ScriptedLeader {
             link = dialed
             replica.quorumDialed(dialed, now)
         case .quorumSend(let link, let bytes) where link == self.link: said += bytes
+        case .quorumSend(let link, let bytes): observed[link, default: []] += bytes
         case .quorumClose(let closed) where closed == link: link = nil
         case .pauseReading(let id): paused.insert(id)
         case .resumeReading(let id):

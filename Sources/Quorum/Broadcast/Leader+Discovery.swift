@@ -27,6 +27,7 @@ extension Leader {
             settleEpoch(&context)
         case .offering(let epoch), .synchronizing(let epoch), .broadcasting(let epoch):
             offer(epoch, at: index, &context)
+            // A voter may have come back as a server that reads no signs.
             if signs.next != nil { giveSign(&context) }
         case .ended:
             break

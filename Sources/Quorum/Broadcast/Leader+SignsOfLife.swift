@@ -47,12 +47,7 @@ extension Leader {
         }
         signs.haveBegun = true
         signs.next = context.now + interval
-        // This server may soon make a snapshot for a learner, and is silent meanwhile.
-        let isJoining = learners.contains {
-            (.introduced ... .readingLog).contains($0.phase)
-                && context.now - $0.lastHeard < context.settings.tickTime
-        }
-        let promise = signs.isBusy || isJoining ? context.syncTime : interval
+        let promise = signs.isBusy ? context.syncTime : interval
         send(SignOfLife(next: Int32(clamping: promise)), &context)
     }
 

@@ -70,6 +70,12 @@ extension LearnerMaster {
         }
     }
 
+    /// Handles another slice of a snapshot: the learner cannot answer before the last one.
+    mutating func snapshotAdvanced(_ link: LinkID, now: Int64) {
+        guard let index = learners.firstIndex(where: { $0.link == link }) else { return }
+        learners[index].lastHeard = now
+    }
+
     /// Logs how a learner is synchronized.
     func note(_ what: String, _ index: Int, _ context: inout PeerContext) {
         let learner = learners[index]

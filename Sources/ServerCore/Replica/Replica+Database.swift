@@ -178,13 +178,6 @@ extension Replica {
         }
     }
 
-    /// Returns the database in the form for a learner: the body of a snapshot and a signature.
-    func snapshotStream() -> [UInt8] {
-        var signature = JuteWriter(capacity: 16)
-        signature.writeSnapshotSignature()
-        return tree.snapshotBody(sessions: sessions.sorted) + signature.copyBytes()
-    }
-
     /// The most bytes of log to send to a learner.
     ///
     /// A snapshot is the better choice beyond that.

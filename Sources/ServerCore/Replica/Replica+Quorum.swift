@@ -52,6 +52,7 @@ extension Replica {
     }
     /// Handles the end of a link between quorum ports.
     package func quorumClosed(_ link: LinkID, _ now: Moment) {
+        endTransfer(on: link)
         tell(now) { $0?.quorumClosed(link, now: $1) }
     }
 
@@ -84,13 +85,15 @@ extension Replica {
         }
         earliest = min(
             earliest, sessions.local.nextDeadline ?? .max, silent.nextDeadline ?? .max,
-            leaderless.nextDeadline ?? .max, slowRequests.nextDeadline ?? .max)
+            leaderless.nextDeadline ?? .max, slowRequests.nextDeadline ?? .max,
+            transferDeadline ?? .max)
         return earliest == .max ? nil : earliest
     }
 
     /// Does everything that is due at this time.
     package func hitDeadline(_ now: Moment) {
         self.now = now
+        continueTransfers()
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         expireSessions()
         expireLocalSessions()
@@ -118,9 +121,6 @@ extension Replica {
         continueSnapshot()
     }
 
-    /// The most bytes of a snapshot in one send.
-    private static let snapshotPieceSize = 64 << 20
-
     private func perform(_ effect: QuorumEffect) throws(StorageError) {
         switch effect {
         case .persistAcceptedEpoch(let epoch): try disk.persist(acceptedEpoch: epoch)
@@ -142,14 +142,7 @@ extension Replica {
         case .loadSnapshot(let stream, let zxid): loadSnapshot(stream, zxid)
         case .extendSnapshot(let proposals): extendSnapshot(proposals)
         case .saveSnapshot(let zxid): try saveSnapshot(zxid)
-        case .sendSnapshot(let link, _):
-            metrics.add(.snapCount)
-            // A single send must be smaller than 4 GiB, so the snapshot is sent in pieces.
-            let stream = snapshotStream()
-            for start in stride(from: 0, to: stream.count, by: Replica.snapshotPieceSize) {
-                let end = min(start + Replica.snapshotPieceSize, stream.count)
-                emit(.quorumSend(link, Array(stream[start..<end])))
-            }
+        case .sendSnapshot(let link, _): beginTransfer(on: link)
         case .readLog(let link, let start, let end):
             emit(.readLog(link, after: start, through: end, bytesMax: logReadSizeMax))
         case .readMoreLog(let link): emit(.readMoreLog(link))
@@ -160,8 +153,10 @@ extension Replica {
         case .quorumListen(let listens): emit(.quorumListen(listens))
         case .observersListen(let listens): emit(.observersListen(listens))
         case .quorumDial(let link, let endpoint): emit(.quorumDial(link, endpoint))
-        case .quorumSend(let link, let bytes): emit(.quorumSend(link, bytes))
-        case .quorumClose(let link): emit(.quorumClose(link))
+        case .quorumSend(let link, let bytes): send(bytes, on: link)
+        case .quorumClose(let link):
+            endTransfer(on: link)
+            emit(.quorumClose(link))
         case .membershipProposed(let membership): emit(.membershipProposed(membership))
         case .membershipCommitted(let membership):
             installConfiguration(membership)

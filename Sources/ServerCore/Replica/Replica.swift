@@ -55,6 +55,8 @@ package final class Replica {
     var leaderless = LeaderlessService()
 
     var snapshots: SnapshotProgress
+    /// The snapshots that are on their way to learners.
+    var transfers: [SnapshotTransfer] = []
     var reaper: Reaper
     var nonces: NonceGenerator
     var statistics = ServerStatistics()

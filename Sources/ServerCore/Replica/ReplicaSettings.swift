@@ -79,6 +79,8 @@ package struct ReplicaSettings: Sendable {
     package var snapshotTransactionCount: Int = 100_000
     /// The most bytes of log between two snapshots (`snapSizeLimitInKb`); 0 or less is no limit.
     package var snapshotLogSizeMax: Int64 = 4_294_967_296
+    /// About so many bytes of a snapshot for a learner are made between two requests.
+    package var transferSliceBytes = Replica.sliceBytes
     /// The most bytes of replies that the driver has not taken yet, over all connections.
     ///
     /// Beyond it, connections with much unsent output are closed.

@@ -55,6 +55,9 @@ final class PacketChecker {
     private var committed: [Int: Zxid] = [:]
     /// The same transactions at the time of NEWLEADER.
     private var offered: [Int: Zxid] = [:]
+    /// For connections with a snapshot in slices: what the leader had announced as committed when the
+    /// learner acknowledged its history. UPTODATE can wait behind other packets there.
+    private var toldBeforeWelcome: [Int: Zxid] = [:]
     /// The last commit that was compared with the disks.
     private var lastCommit = Zxid.zero
     /// The last transaction of each learner when it sent ACKEPOCH, by connection.
@@ -85,7 +88,15 @@ final class PacketChecker {
         governing: (Zxid) -> [Membership], copies: (() -> [(server: ServerID, last: Zxid)])?,
         _ fail: Fail
     ) {
-        if streaming.remove(link.connection) != nil { return }
+        if streaming.contains(link.connection) {
+            let end = SnapshotItem.signature
+            if bytes.suffix(end.count).elementsEqual(end) {
+                streaming.remove(link.connection)
+            } else {
+                toldBeforeWelcome[link.connection] = .zero
+            }
+            return
+        }
         var reader = JuteReader(bytes.rawSpan)
         while reader.remaining > 0 {
             guard let packet = try? QuorumPacket(from: &reader, dataSizeMax: 1 << 24) else {
@@ -108,7 +119,10 @@ final class PacketChecker {
             case .snapshot:
                 note(packet.zxid, link)
                 if established.contains(disk.currentEpoch) { highest = max(highest, packet.zxid) }
-                if streamsFollow { streaming.insert(link.connection) }
+                guard streamsFollow else { continue }
+                streaming.insert(link.connection)
+                // NEWLEADER offers the history of this moment, however long it waits.
+                offersHistory(disk.currentEpoch, link.from, disk, governing, fail)
             default: break
             }
         }
@@ -184,6 +198,9 @@ final class PacketChecker {
         let server = link.from
         // The second ACK answers UPTODATE and contains nothing new.
         guard synchronized.insert(link.connection).inserted else { return }
+        if toldBeforeWelcome[link.connection] != nil {
+            toldBeforeWelcome[link.connection] = told[link.to] ?? .zero
+        }
         if disk.acceptedEpoch != epoch {
             fail("S11: \(server) follows into epoch \(epoch), but accepted \(disk.acceptedEpoch)")
         }
@@ -262,7 +279,7 @@ final class PacketChecker {
         let sent = committed[link.connection] ?? .zero
         due[link.to] = sent
         let known = max(sent, bases[link.connection] ?? .none)
-        if let wanted = told[link.from], known < wanted {
+        if let wanted = toldBeforeWelcome[link.connection] ?? told[link.from], known < wanted {
             fail(
                 "S19: \(link.from) lets \(link.to) serve, which knows \(known), but announced"
                     + " \(wanted) as committed")

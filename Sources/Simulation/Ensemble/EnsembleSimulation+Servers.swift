@@ -81,6 +81,8 @@ extension EnsembleSimulation {
         settings.lastSeenMembership = server.files.proposed
         settings.tickTimeMilliseconds = Int32(EnsembleSimulation.tickTime)
         settings.snapshotTransactionCount = snapshotTransactionCount
+        // Much happens between small slices.
+        if seed % 5 < 2 { settings.transferSliceBytes = 200 }
         return settings
     }
 
