@@ -13,6 +13,7 @@ final class ServerDisk: ReplicaDisk {
     private var epochs: EpochFiles
     private let log: LogWorker
     private let snapshots: SnapshotWorker
+    private let meter = FileSizes()
     /// Reads the log for learners.
     let logReader: LogReadWorker
 
@@ -65,6 +66,7 @@ final class ServerDisk: ReplicaDisk {
             throw DamageSearch.located(error, in: fileSystem)
         }
         recovered?(Clock.now().monotonicMilliseconds - start)
+        _ = sizes()
         return report
     }
 
@@ -168,14 +170,19 @@ final class ServerDisk: ReplicaDisk {
     }
 
     func sizes() -> (data: Int64, log: Int64) {
-        (size(of: directories.snapshots), size(of: directories.logs))
+        meter.sizes { [directories, fileSystem] in
+            (
+                ServerDisk.size(of: directories.snapshots, in: fileSystem),
+                ServerDisk.size(of: directories.logs, in: fileSystem)
+            )
+        }
     }
 
     /// Returns the bytes of all files.
     ///
     /// A file that disappears in the meantime counts as 0, because the number is only for
     /// operators.
-    private func size(of directory: String) -> Int64 {
+    private static func size(of directory: String, in fileSystem: any FileSystem) -> Int64 {
         let names = (try? fileSystem.list(directory)) ?? []
         return names.reduce(0) { $0 + ((try? fileSystem.size(of: "\(directory)/\($1)")) ?? 0) }
     }
