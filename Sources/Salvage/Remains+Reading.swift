@@ -137,6 +137,11 @@ extension Remains {
             let stored = try files.stored()
             promised = stored.accepted
             if server == nil, stored.current == nil { return }
+            if let accepted = stored.accepted, let current = stored.current, accepted < logged {
+                epoch = current
+                damage = damage ?? files.refusal(of: logged, after: current)
+                return
+            }
             // The log can be ahead of the file, as `EpochFiles.start` explains.
             epoch = max(stored.current ?? logged, logged)
         } catch {

@@ -73,8 +73,14 @@ package struct EpochFiles: Sendable {
     /// transactions came by the protocol. They are a beginning of that leader's history, as if the
     /// server had crashed under an earlier leader, so adopting the epoch promises nothing new. Only
     /// history beyond `accepted` shows that files were mixed.
-    package func start(lastZxid: Zxid) throws(StorageError) -> Epochs {
+    ///
+    /// `isOnlyVoter`: no other history can be better, so the epoch of the log always counts. A restored
+    /// server that has run standalone has such a log.
+    package func start(lastZxid: Zxid, isOnlyVoter: Bool = false) throws(StorageError) -> Epochs {
         let logged = max(lastZxid.epoch, .zero)
+        if isOnlyVoter, let stored = try read(acceptedPath), stored < logged {
+            try writeAccepted(logged)
+        }
         let storedAccepted = try read(acceptedPath)
         var current = try read(currentPath) ?? logged
         if try read(currentPath) == nil { try writeCurrent(logged) }
@@ -87,14 +93,7 @@ package struct EpochFiles: Sendable {
             {
                 current = logged
             } else {
-                throw StorageError(
-                    .refused,
-                    "says epoch \(current), but the log holds transactions of epoch \(logged)",
-                    path: currentPath,
-                    advice: "the files come from different servers or times, or the server has run "
-                        + "standalone. If other servers have the data, move version-2 away, and "
-                        + "they send the database. If this server has the only data, remove "
-                        + "currentEpoch and acceptedEpoch")
+                throw refusal(of: logged, after: current)
             }
             try writeCurrent(current)
         }
@@ -108,6 +107,18 @@ package struct EpochFiles: Sendable {
                     + "and let the ensemble send the database")
         }
         return Epochs(accepted: accepted, current: current)
+    }
+
+    /// Returns the error for a log with an epoch that the server has not promised.
+    package func refusal(of logged: Epoch, after current: Epoch) -> StorageError {
+        StorageError(
+            .refused,
+            "says epoch \(current), but the log holds transactions of epoch \(logged)",
+            path: currentPath,
+            advice: "the files come from different servers or times, or the server has run "
+                + "standalone. If other servers have the data, move version-2 away, and "
+                + "they send the database. If this server has the only data, remove "
+                + "currentEpoch and acceptedEpoch")
     }
 
     /// Returns the number in the first line of a file; nil if there is no such file.

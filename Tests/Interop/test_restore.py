@@ -208,6 +208,7 @@ def test_a_restored_server_that_has_run_standalone_brings_no_epoch_into_an_ensem
     alone.stop()
     shutil.copytree(alone.data / "version-2", member.data / "version-2", dirs_exist_ok=True)
     assert member.start().process.wait(30) != 0
+    member.stop()
     assert "If this server has the only data, remove currentEpoch and acceptedEpoch" in member.log
     for name in ("currentEpoch", "acceptedEpoch"):
         (member.data / "version-2" / name).unlink()

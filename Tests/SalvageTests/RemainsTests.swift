@@ -93,6 +93,27 @@ private func set(_ path: Path) -> TransactionBody { .setData(path, data: [1], ve
     #expect(found.members.last?.version == Zxid(epoch: Epoch(1), counter: 2).rawValue)
 }
 
+@Test func `a disk that has run standalone loses to the ensemble that it has left`() throws {
+    let disk = try WreckedDisk()
+    var log = TransactionLog(in: disk.directories.logs, of: disk.fileSystem)
+    let zxid = Zxid(epoch: Epoch(90), counter: 1)
+    let header = TransactionHeader(
+        session: SessionID(9), cxid: Xid(1), zxid: zxid, time: 1, type: .setData)
+    var writer = JuteWriter()
+    Transaction(header: header, body: set("/a")).write(to: &writer)
+    log.append(LogEntry(zxid: zxid, bytes: writer.copyBytes()))
+    try log.commit()
+    let alone = try #require(try disk.remains())
+    #expect(alone.epoch == Epoch(1) && alone.damage?.path.hasSuffix("currentEpoch") == true)
+    let last = Zxid(epoch: Epoch(30), counter: 5)
+    let backup = Remains(last: last)
+    let member = Remains(server: ServerID(2), epoch: last.epoch, last: last)
+    for other in [backup, member] {
+        let disaster = LostMajority(inForce: [], remains: [alone, other])
+        #expect(try disaster.bill(without: []).last == last)
+    }
+}
+
 @Test func `damage ends the history, and what follows it is only evidence`() throws {
     let disk = try WreckedDisk()
     try disk.log((1...9).map { set("/z\($0)") })

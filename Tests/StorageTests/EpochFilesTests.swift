@@ -69,6 +69,9 @@ struct EpochFilesTests {
             #expect(error.code == .refused)
             #expect(error.path == "/data/version-2/currentEpoch")
         }
+        #expect(
+            try epochs(disk).start(lastZxid: Zxid(0x6_0000_0001), isOnlyVoter: true)
+                == EpochFiles.Epochs(accepted: Epoch(6), current: Epoch(6)))
     }
 
     @Test func `an accepted epoch below the current one is refused`() throws {

@@ -34,6 +34,7 @@ struct SeenOptions: ParsableArguments {
         Program.note(
             "the zxids of these files are ahead of the clock, as shortly after a restore. If other "
                 + "servers have already started from these files, add --above ZXID, with their last "
-                + "zxid. Otherwise their clients refuse the new servers")
+                + "zxid, and empty the directories again. Otherwise their clients refuse the new "
+                + "servers")
     }
 }

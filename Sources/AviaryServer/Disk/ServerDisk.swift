@@ -79,8 +79,8 @@ final class ServerDisk: ReplicaDisk {
             .map { $0 / 1_000_000_000 }
     }
 
-    func startEpochs(lastZxid: Zxid) throws(StorageError) -> EpochFiles.Epochs {
-        try epochs.start(lastZxid: lastZxid)
+    func startEpochs(lastZxid: Zxid, isOnlyVoter: Bool) throws(StorageError) -> EpochFiles.Epochs {
+        try epochs.start(lastZxid: lastZxid, isOnlyVoter: isOnlyVoter)
     }
 
     /// How a server keeps all history: one that does not continue the present one goes elsewhere.

@@ -123,7 +123,9 @@ extension Replica {
     /// A server that never had any data reports `Zxid.none`: it neither votes nor leads in an
     /// ensemble that has a history.
     private func history(_ report: RecoveryReport) throws(StorageError) -> QuorumHistory {
-        let epochs = try disk.startEpochs(lastZxid: max(report.lastZxid, .zero))
+        let epochs = try disk.startEpochs(
+            lastZxid: max(report.lastZxid, .zero),
+            isOnlyVoter: membership.voters == [settings.server])
         let isFresh =
             report.lastZxid <= .zero && epochs.accepted == .zero && epochs.current == .zero
         var history = QuorumHistory(

@@ -25,7 +25,7 @@ package protocol ReplicaDisk: AnyObject {
     /// Reads the epoch files of an ensemble member, or creates them.
     ///
     /// Throws if they contradict the last transaction.
-    func startEpochs(lastZxid: Zxid) throws(StorageError) -> EpochFiles.Epochs
+    func startEpochs(lastZxid: Zxid, isOnlyVoter: Bool) throws(StorageError) -> EpochFiles.Epochs
 
     /// Truncates the log after `zxid` and removes later snapshots.
     ///

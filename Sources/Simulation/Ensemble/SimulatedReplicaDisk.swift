@@ -126,10 +126,10 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         return report
     }
 
-    func startEpochs(lastZxid: Zxid) throws(StorageError) -> EpochFiles.Epochs {
+    func startEpochs(lastZxid: Zxid, isOnlyVoter: Bool) throws(StorageError) -> EpochFiles.Epochs {
         fileSystem.activity = .promising
         defer { fileSystem.activity = nil }
-        let found = try epochs.start(lastZxid: lastZxid)
+        let found = try epochs.start(lastZxid: lastZxid, isOnlyVoter: isOnlyVoter)
         acceptedEpoch = found.accepted
         currentEpoch = found.current
         checker?.started(server, found)
