@@ -30,7 +30,7 @@ struct SnapshotTransferTests {
     @discardableResult
     private func finish(step: Int64 = 1) -> Int {
         var count = 0
-        while leader.replica.tree.isFrozen, count < 100 {
+        while !leader.replica.transfers.isEmpty, count < 100 {
             leader.say(.ping, Self.last)
             leader.pass(step)
             count += 1
@@ -65,6 +65,29 @@ struct SnapshotTransferTests {
         let (server, packets) = try received()
         #expect(server.replica.tree.digest == digest)
         #expect(packets.filter { $0 != .ping } == [.newLeader, .inform])
+    }
+
+    @Test func `a transfer ends although more is written than a slice has`() throws {
+        var zxid = Self.epoch.start
+        while !leader.replica.transfers.isEmpty {
+            for _ in 0..<5 {
+                zxid = zxid.next
+                leader.say(.proposal, zxid, Transaction.creation(zxid).encoded)
+                leader.say(.commit, zxid)
+            }
+            leader.pass(1)
+            try #require(zxid.counter < 1000)
+        }
+        #expect(try received().packets.count { $0 == .inform } == zxid.counter)
+    }
+
+    @Test func `a snapshot for the disk waits for the end of a transfer`() {
+        var hasBegun: Bool { leader.lines.contains { $0.text.hasPrefix("Snapshotting") } }
+        leader.replica.snapshotWanted(leader.replica.now)
+        leader.pass(1)
+        #expect(!hasBegun)
+        finish()
+        #expect(hasBegun)
     }
 
     @Test func `the next slice is due in a millisecond`() throws {
@@ -103,6 +126,6 @@ struct SnapshotTransferTests {
 extension Replica {
     /// Returns the database in the form for a learner.
     func snapshotStream() -> [UInt8] {
-        SnapshotTransfer(of: self, on: LinkID(0)).next(limitBytes: 1 << 30).bytes
+        SnapshotTransfer(of: self, on: LinkID(0)).next(limitBytes: 1 << 30)?.first ?? []
     }
 }

@@ -6,34 +6,31 @@ typealias DownloadResult = Result<SnapshotAnswer, SnapshotRefusal>
 
 extension ReplicaHost {
     /// Makes all slices of a snapshot for an administrator.
+    ///
+    /// The loop reads its sockets only when no task is due. So all slices, also those for learners, wait
+    /// for one timer, which `perform` sets after them.
     func complete(_ download: SnapshotDownload) -> EventLoopFuture<DownloadResult> {
+        guard !isStopped else { return loop.makeFailedFuture(EventLoopError.shutdown) }
         let result = loop.makePromise(of: DownloadResult.self)
-        scheduleSlice(of: download, result)
+        downloads.append((download, result))
+        perform()
         return result.futureResult
     }
 
-    /// Lets the next slice wait for a timer, because the loop reads its sockets only when no task is due.
-    private func scheduleSlice(
-        of download: SnapshotDownload, _ result: EventLoopPromise<DownloadResult>
-    ) {
-        let bound = NIOLoopBound((host: self, download: download), eventLoop: loop)
-        loop.scheduleTask(in: .milliseconds(1)) {
-            try bound.value.host.makeSlice(of: bound.value.download, result)
-        }.futureResult.cascadeFailure(to: result)
-    }
-
-    private func makeSlice(
-        of download: SnapshotDownload, _ result: EventLoopPromise<DownloadResult>
-    ) throws {
-        guard !isStopped else { throw EventLoopError.shutdown }
-        defer { perform() }
-        do throws(SnapshotRefusal) {
-            guard let image = try replica.advance(download, Clock.now()) else {
-                return scheduleSlice(of: download, result)
+    /// Makes the next slice of each snapshot.
+    func continueDownloads() {
+        let open = downloads
+        downloads = []
+        for (download, result) in open {
+            do throws(SnapshotRefusal) {
+                if let image = try replica.advance(download, Clock.now()) {
+                    result.succeed(.success(image))
+                } else {
+                    downloads.append((download, result))
+                }
+            } catch {
+                result.succeed(.failure(error))
             }
-            result.succeed(.success(image))
-        } catch {
-            result.succeed(.failure(error))
         }
     }
 }

@@ -25,6 +25,8 @@ final class ReplicaHost {
     private static let waitingEventsMax = 16
     private(set) var isStopped = false
     var disk: ServerDisk?
+    /// The snapshots for administrators that are not complete yet.
+    var downloads: [(download: SnapshotDownload, result: EventLoopPromise<DownloadResult>)] = []
     /// Writes down where clients come from; nil if `aviary.recordClients` is off.
     var clientRecorder: ClientRecorder?
     /// Sends the spans of requests to a collector; nil if `aviary.otlpEndpoint` is not set.
@@ -61,6 +63,8 @@ final class ReplicaHost {
         isStopped = true
         deadline?.task.cancel()
         deadline = nil
+        for (_, result) in downloads { result.fail(EventLoopError.shutdown) }
+        downloads = []
         disk?.logReader.stopAll()
         clientRecorder?.write()
         disk?.finishSnapshotWork()
@@ -243,7 +247,7 @@ final class ReplicaHost {
     }
 
     private func scheduleDeadline() {
-        guard let wanted = replica.nextDeadline else { return }
+        guard let wanted = downloads.isEmpty ? replica.nextDeadline : 0 else { return }
         if let deadline, deadline.time <= wanted { return }
         deadline?.task.cancel()
         // The delay must not be 0: the loop would then run due tasks without ever reading from a
@@ -252,6 +256,7 @@ final class ReplicaHost {
         let host = NIOLoopBound(self, eventLoop: loop)
         let task = loop.scheduleTask(in: .milliseconds(wait)) {
             host.value.deadline = nil
+            host.value.continueDownloads()
             host.value.tell { $0.hitDeadline($1) }
         }
         deadline = (wanted, task)

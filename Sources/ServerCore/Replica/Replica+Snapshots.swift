@@ -16,6 +16,8 @@ struct SnapshotProgress {
     fileprivate var cursor: SnapshotCursor?
     /// Whether the disk has written the last slice.
     fileprivate var isReady = false
+    /// Whether a snapshot became due during a transfer to a learner.
+    fileprivate var isPostponed = false
     /// The start of the current snapshot, in monotonic milliseconds.
     fileprivate var startedAt: Int64 = 0
 
@@ -52,7 +54,10 @@ extension Replica {
     /// Starts a snapshot, unless one is being written.
     func beginSnapshot() {
         disk.rollLog()
-        guard snapshots.cursor == nil, !tree.isFrozen else { return }
+        guard snapshots.cursor == nil else { return }
+        snapshots.isPostponed = !transfers.isEmpty
+        // A snapshot for an administrator goes to the disk, too.
+        guard !snapshots.isPostponed, !tree.isFrozen else { return }
         let cursor = tree.startSnapshot()
         var header = JuteWriter(capacity: 1024)
         header.writeSnapshotSessions(sessions.sorted)
@@ -91,6 +96,9 @@ extension Replica {
     }
 
     func continueSnapshot() {
+        // Slices of two kinds in turn would leave the driver no time to read its sockets.
+        guard transfers.isEmpty else { return }
+        if snapshots.isPostponed, hasService, !isReadOnly { beginSnapshot() }
         guard snapshots.isReady, let cursor = snapshots.cursor else { return }
         snapshots.isReady = false
         // Enough for most trees; the buffer grows for others.

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import DequeModule
 import Quorum
 import Tree
 
@@ -7,13 +8,16 @@ import Tree
 // makes this snapshot in slices, and serves its clients and the other servers between them. The packets
 // that follow the snapshot on the link wait until its end.
 
-/// A snapshot for a learner that is not complete yet.
+/// A snapshot for a learner that is not complete yet, and the packets behind it.
 final class SnapshotTransfer {
     fileprivate let link: LinkID
-    /// What the peer has sent on the link since the snapshot began.
-    fileprivate var held: [[UInt8]] = []
-    private let tree: FrozenTree
+    /// The tree; nil after its last slice.
+    private var tree: FrozenTree?
     private var output = JuteWriter(capacity: 16 << 10)
+    /// What the peer has sent on the link since the snapshot began.
+    private var held = Deque<[UInt8]>()
+    /// The bytes that were held since the last step.
+    private var newCount = 0
 
     /// Begins with the present state of the replica.
     init(of replica: Replica, on link: LinkID) {
@@ -22,18 +26,42 @@ final class SnapshotTransfer {
         output.writeSnapshotSessions(replica.sessions.sorted)
     }
 
-    /// Returns about `limitBytes` more of the stream, which ends with a signature.
-    func next(limitBytes: Int) -> (bytes: [UInt8], progress: SnapshotCursor.Progress) {
-        let progress = tree.next(limitBytes: limitBytes, into: &output)
-        if progress == .complete {
-            output.writeSnapshotEnd()
-            output.writeSnapshotSignature()
-        }
-        defer { output.removeAll() }
-        return (output.copyBytes(), progress)
+    /// Whether everything has been taken.
+    var isComplete: Bool { tree == nil && held.isEmpty }
+
+    fileprivate func hold(_ packets: [UInt8]) {
+        held.append(packets)
+        newCount += packets.count
     }
 
-    fileprivate func abandon() { tree.abandon() }
+    /// Returns the next sends; nil if the tree was replaced.
+    ///
+    /// They have about `limitBytes` more than was held since the last step. So the transfer ends under
+    /// any load, and never holds much more than the size of the database.
+    func next(limitBytes: Int) -> [[UInt8]]? {
+        var room = limitBytes + newCount
+        newCount = 0
+        var sends: [[UInt8]] = []
+        if let frozen = tree {
+            switch frozen.next(limitBytes: room, into: &output) {
+            case .abandoned: return nil
+            case .more: room = 0
+            case .complete:
+                output.writeSnapshotEnd()
+                output.writeSnapshotSignature()
+                tree = nil
+            }
+            if !output.isEmpty { sends.append(output.copyBytes()) }
+            output.removeAll()
+        }
+        while room > 0, let packets = held.popFirst() {
+            room -= packets.count
+            sends.append(packets)
+        }
+        return sends
+    }
+
+    fileprivate func abandon() { tree?.abandon() }
 }
 
 extension Replica {
@@ -63,7 +91,7 @@ extension Replica {
         guard let transfer = transfers.first(where: { $0.link == link }) else {
             return emit(.quorumSend(link, bytes))
         }
-        transfer.held.append(bytes)
+        transfer.hold(bytes)
     }
 
     /// Gives up the snapshot on a link that has ended, if there is one.
@@ -76,17 +104,14 @@ extension Replica {
     @discardableResult
     private func sendSlice(of transfer: SnapshotTransfer) -> Bool {
         let link = transfer.link
-        let (bytes, progress) = transfer.next(limitBytes: settings.transferSliceBytes)
-        if progress == .abandoned {
+        guard let sends = transfer.next(limitBytes: settings.transferSliceBytes) else {
             endTransfer(on: link)
             emit(.quorumClose(link))
             peer?.quorumClosed(link, now: now.monotonicMilliseconds)
             return false
         }
-        if !bytes.isEmpty { emit(.quorumSend(link, bytes)) }
-        if progress == .more { return true }
-        endTransfer(on: link)
-        for packets in transfer.held { emit(.quorumSend(link, packets)) }
-        return false
+        for bytes in sends { emit(.quorumSend(link, bytes)) }
+        if transfer.isComplete { endTransfer(on: link) }
+        return !transfer.isComplete
     }
 }
