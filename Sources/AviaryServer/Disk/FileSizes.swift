@@ -12,7 +12,7 @@ final class FileSizes: Sendable {
     private let patience: Int
 
     /// Creates a meter whose callers wait for at most so many milliseconds.
-    init(patience: Int = 100) { self.patience = patience }
+    init(patience: Int = 20) { self.patience = patience }
 
     /// Returns the result of `measure`, or the last one if that takes too long.
     ///
