@@ -212,6 +212,8 @@ def test_a_restored_server_that_has_run_standalone_brings_no_epoch_into_an_ensem
     assert "If this server has the only data, remove currentEpoch and acceptedEpoch" in member.log
     for name in ("currentEpoch", "acceptedEpoch"):
         (member.data / "version-2" / name).unlink()
+    for server in others:
+        shutil.copytree(member.data / "version-2", server.data / "version-2", dirs_exist_ok=True)
     for server in (member, *others):
         server.start()
     client = clients.kazoo(others[0].wait_serving().address)
