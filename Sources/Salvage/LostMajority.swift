@@ -196,7 +196,7 @@ package struct LostMajority: Equatable, Sendable {
             best = place
         }
         for (place, each) in remains.enumerated() where each.epoch == nil {
-            if let best, each.last <= remains[best].reach { continue }
+            if let best, each.last <= remains[best].last { continue }
             best = place
         }
         return best

@@ -137,10 +137,14 @@ extension Remains {
             let stored = try files.stored()
             promised = stored.accepted
             if server == nil, stored.current == nil { return }
-            if let accepted = stored.accepted, let current = stored.current, accepted < logged {
-                epoch = current
-                damage = damage ?? files.refusal(of: logged, after: current)
-                return
+            // Only the operator knows whether this is a history of the ensemble.
+            if server != nil, let accepted = stored.accepted, accepted < logged {
+                throw StorageError(
+                    .refused,
+                    "says epoch \(accepted), but the log has epoch \(logged): the server has run "
+                        + "standalone, or the files come from different times. If the log is that of "
+                        + "the ensemble, remove acceptedEpoch and currentEpoch",
+                    path: files.acceptedPath)
             }
             // The log can be ahead of the file, as `EpochFiles.start` explains.
             epoch = max(stored.current ?? logged, logged)

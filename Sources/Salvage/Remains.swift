@@ -57,9 +57,6 @@ package struct Remains: Equatable, Sendable {
         return own > others || own == others && isWhole && !other.isWhole
     }
 
-    /// How far the history is that of the ensemble: a server that has run standalone is beyond its epoch.
-    var reach: Zxid { epoch.map { $0 < last.epoch ? $0.next.start : last } ?? last }
-
     private var isWhole: Bool { damage == nil && partlyThrough == nil }
 
     /// Returns whether these members are certainly in force at the end of the history.

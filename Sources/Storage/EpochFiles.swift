@@ -21,7 +21,8 @@ package struct EpochFiles: Sendable {
     }
 
     private let fileSystem: any FileSystem
-    private let acceptedPath: String
+    /// The file of the promised epoch.
+    package let acceptedPath: String
     private let currentPath: String
 
     /// Makes the files of these directories; does not read them yet.
@@ -93,7 +94,14 @@ package struct EpochFiles: Sendable {
             {
                 current = logged
             } else {
-                throw refusal(of: logged, after: current)
+                throw StorageError(
+                    .refused,
+                    "says epoch \(current), but the log holds transactions of epoch \(logged)",
+                    path: currentPath,
+                    advice: "the files come from different servers or times, or the server has run "
+                        + "standalone. If other servers have the data, move version-2 away, and "
+                        + "they send the database. If this server has the only data, remove "
+                        + "currentEpoch and acceptedEpoch")
             }
             try writeCurrent(current)
         }
@@ -107,18 +115,6 @@ package struct EpochFiles: Sendable {
                     + "and let the ensemble send the database")
         }
         return Epochs(accepted: accepted, current: current)
-    }
-
-    /// Returns the error for a log with an epoch that the server has not promised.
-    package func refusal(of logged: Epoch, after current: Epoch) -> StorageError {
-        StorageError(
-            .refused,
-            "says epoch \(current), but the log holds transactions of epoch \(logged)",
-            path: currentPath,
-            advice: "the files come from different servers or times, or the server has run "
-                + "standalone. If other servers have the data, move version-2 away, and "
-                + "they send the database. If this server has the only data, remove "
-                + "currentEpoch and acceptedEpoch")
     }
 
     /// Returns the number in the first line of a file; nil if there is no such file.

@@ -221,13 +221,22 @@ def test_a_restored_server_that_has_run_standalone_brings_no_epoch_into_an_ensem
     clients.let_go(client)
 
 
+def test_a_restored_server_that_has_run_standalone_continues_as_an_only_voter(files, make_ensemble, make_server, tmp_path):
+    alone, (voter,) = make_server("aviary", folder="restored"), make_ensemble(["aviary"], config={"standaloneEnabled": "false"})
+    first = written_after_restore(Launcher(tmp_path), files, [alone])
+    shutil.copytree(alone.data / "version-2", voter.data / "version-2", dirs_exist_ok=True)
+    client = clients.kazoo(voter.start().wait_serving().address)
+    assert voter.mode() == "leader" and client.exists("/kept").mzxid == first
+    clients.let_go(client)
+
+
 def test_a_restore_says_when_the_clock_cannot_help(files, make_server, tmp_path):
     aviary, server = Launcher(tmp_path), make_server("aviary", folder="restored")
     assert "--above" not in aviary("restore", files, "--into", server.data, "--plan")[2]
     seen = written_after_restore(aviary, files, [server])
     words = ["restore", server.data, "--into", tmp_path / "again", "--plan"]
     code, _, err = aviary(*words)
-    assert code == 0 and "If other servers have already started from these files, add --above ZXID" in err, err
+    assert code == 0 and "If other servers have already started from these files" in err, err
     assert "--above" not in aviary(*words, "--above", hex(seen))[2]
 
 

@@ -93,7 +93,7 @@ private func set(_ path: Path) -> TransactionBody { .setData(path, data: [1], ve
     #expect(found.members.last?.version == Zxid(epoch: Epoch(1), counter: 2).rawValue)
 }
 
-@Test func `a disk that has run standalone loses to the ensemble that it has left`() throws {
+@Test func `a log of an epoch that the server has not promised counts only on request`() throws {
     let disk = try WreckedDisk()
     var log = TransactionLog(in: disk.directories.logs, of: disk.fileSystem)
     let zxid = Zxid(epoch: Epoch(90), counter: 1)
@@ -103,15 +103,12 @@ private func set(_ path: Path) -> TransactionBody { .setData(path, data: [1], ve
     Transaction(header: header, body: set("/a")).write(to: &writer)
     log.append(LogEntry(zxid: zxid, bytes: writer.copyBytes()))
     try log.commit()
-    let alone = try #require(try disk.remains())
-    #expect(alone.epoch == Epoch(1) && alone.damage?.path.hasSuffix("currentEpoch") == true)
-    let last = Zxid(epoch: Epoch(30), counter: 5)
-    let backup = Remains(last: last)
-    let member = Remains(server: ServerID(2), epoch: last.epoch, last: last)
-    for other in [backup, member] {
-        let disaster = LostMajority(inForce: [], remains: [alone, other])
-        #expect(try disaster.bill(without: []).last == last)
+    let error = #expect(throws: StorageError.self) { try disk.remains() }
+    #expect(error?.message.contains("remove acceptedEpoch and currentEpoch") == true)
+    for name in ["acceptedEpoch", "currentEpoch"] {
+        try disk.fileSystem.remove("\(disk.directories.snapshots)/\(name)")
     }
+    #expect(try disk.remains()?.last == zxid)
 }
 
 @Test func `damage ends the history, and what follows it is only evidence`() throws {

@@ -33,8 +33,7 @@ struct SeenOptions: ParsableArguments {
         guard above == nil, epoch >= Epoch(ofClock: Int64(MachineProbe.time * 1000)) else { return }
         Program.note(
             "the zxids of these files are ahead of the clock, as shortly after a restore. If other "
-                + "servers have already started from these files, add --above ZXID, with their last "
-                + "zxid, and empty the directories again. Otherwise their clients refuse the new "
-                + "servers")
+                + "servers have already started from these files, their clients refuse the new "
+                + "ones. Then repeat this into empty directories, with --above and their last zxid")
     }
 }
