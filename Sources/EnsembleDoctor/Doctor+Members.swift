@@ -97,18 +97,29 @@ extension Doctor {
 
     /// Returns the command that lets clients get answers again.
     var bringBackMajority: String {
-        isDataOfMajorityLost
-            ? verb("recover") + "   # a majority has lost its data: this says what is left"
-            : bringBack
+        if isDataOfMajorityLost {
+            return verb("recover") + "   # a majority has lost its data: this says what is left"
+        }
+        let command = bringBack
+        guard facts.isExternal || facts.specFile == nil else { return command }
+        guard facts.isExternal || !isQuorum(without: { $0.hasLostData || $0.unreachable != nil })
+        else { return command }
+        let recovery = facts.isExternal ? "aviary recover --plan --data zoo.cfg" : verb("recover")
+        return command + (command.contains("#") ? ". If" : "   # if")
+            + " a majority is gone for good: \(recovery)"
     }
 
     /// Whether the servers that still have data are no quorum.
     var isDataOfMajorityLost: Bool {
         // During a restore, a server can be without data for a moment.
         guard facts.hasBegun, !facts.isPlanned, !facts.isRestoreInterrupted else { return false }
+        return !isQuorum(without: \.hasLostData)
+    }
+
+    private func isQuorum(without isLost: (ServerFacts) -> Bool) -> Bool {
         let members = facts.committed ?? facts.wanted
-        let lost = Set(facts.servers.filter(\.hasLostData).map { ServerID(Int64($0.id)) })
-        return QuorumMargin(members, synced: Set(members.voters).subtracting(lost)).mayFail == nil
+        let lost = Set(facts.servers.filter(isLost).map { ServerID(Int64($0.id)) })
+        return QuorumMargin(members, synced: Set(members.voters).subtracting(lost)).mayFail != nil
     }
 
     private func examineParity(_ members: Membership) -> [Finding] {

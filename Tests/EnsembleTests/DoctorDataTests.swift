@@ -19,6 +19,21 @@ struct DoctorDataTests {
         #expect(finding?.remedy.hasPrefix("aviary recover") == true)
     }
 
+    @Test("if the disks of a majority cannot be seen, the remedy also names the recovery")
+    func hiddenMajority() {
+        func remedy(_ facts: DoctorFacts) -> String {
+            Doctor.examine(facts).first { $0.code == "no-quorum" }?.remedy ?? ""
+        }
+        var facts = DoctorTests.healthy
+        for place in [0, 1] { DoctorTests.stop(&facts.servers[place]) }
+        #expect(remedy(facts).hasPrefix("aviary start") && !remedy(facts).contains("recover"))
+        var external = facts
+        external.isExternal = true
+        #expect(remedy(external).hasSuffix("gone for good: aviary recover --plan --data zoo.cfg"))
+        for place in [0, 1] { facts.servers[place].unreachable = "no route to host" }
+        #expect(remedy(facts).hasSuffix("gone for good: aviary recover -e local"))
+    }
+
     @Test("a lost majority comes first, also if no server runs, and nothing starts without data")
     func lostMajorityOfStoppedServers() {
         var facts = DoctorTests.healthy

@@ -62,7 +62,7 @@ private func commands(of remedy: String) -> [String] {
 /// Returns the command within a sentence: it ends after the name of the ensemble, or of the file.
 private func upToEnd(_ text: String) -> String {
     let words = text.split(separator: " ").map(String.init)
-    guard let place = words.firstIndex(of: "-e") else {
+    guard let place = words.firstIndex(of: "-e") ?? words.firstIndex(of: "--data") else {
         return words.prefix(2).joined(separator: " ")
     }
     return words.prefix(place + 2).joined(separator: " ")
