@@ -55,8 +55,12 @@ final class PacketChecker {
     private var committed: [Int: Zxid] = [:]
     /// The same transactions at the time of NEWLEADER.
     private var offered: [Int: Zxid] = [:]
+    /// The connections with a snapshot in slices that the learner has not acknowledged yet.
+    private var sliced: Set<Int> = []
     /// For connections with a snapshot in slices: what the leader had announced as committed when the
-    /// learner acknowledged its history. UPTODATE can wait behind other packets there.
+    /// learner acknowledged its history.
+    ///
+    /// UPTODATE can wait behind other packets there.
     private var toldBeforeWelcome: [Int: Zxid] = [:]
     /// The last commit that was compared with the disks.
     private var lastCommit = Zxid.zero
@@ -93,7 +97,7 @@ final class PacketChecker {
             if bytes.suffix(end.count).elementsEqual(end) {
                 streaming.remove(link.connection)
             } else {
-                toldBeforeWelcome[link.connection] = .zero
+                sliced.insert(link.connection)
             }
             return
         }
@@ -135,6 +139,9 @@ final class PacketChecker {
     ) {
         if packet.kind == .ackEpoch { return promisesEpoch(packet, link, disk, fail) }
         let server = link.from
+        if sliced.remove(link.connection) != nil {
+            toldBeforeWelcome[link.connection] = told[link.to] ?? .zero
+        }
         if diskless.contains(link.connection) {
             if keepsHistory(packet, disk) {
                 owners[packet.zxid.epoch, default: []].insert(server)
@@ -198,9 +205,6 @@ final class PacketChecker {
         let server = link.from
         // The second ACK answers UPTODATE and contains nothing new.
         guard synchronized.insert(link.connection).inserted else { return }
-        if toldBeforeWelcome[link.connection] != nil {
-            toldBeforeWelcome[link.connection] = told[link.to] ?? .zero
-        }
         if disk.acceptedEpoch != epoch {
             fail("S11: \(server) follows into epoch \(epoch), but accepted \(disk.acceptedEpoch)")
         }

@@ -82,7 +82,7 @@ extension EnsembleSimulation {
         settings.tickTimeMilliseconds = Int32(EnsembleSimulation.tickTime)
         settings.snapshotTransactionCount = snapshotTransactionCount
         // Much happens between small slices.
-        if seed % 5 < 2 { settings.transferSliceBytes = 200 }
+        if seed % 5 < 2 || seed % 10 == 7 { settings.transferSliceBytes = 200 }
         return settings
     }
 
