@@ -17,7 +17,7 @@ final class FileSizes: Sendable {
     /// Returns the result of `measure`, or the last one if that takes too long.
     ///
     /// Only the first call waits to the end. The server makes it before it serves.
-    func sizes(_ measure: @escaping @Sendable () -> Sizes) -> Sizes {
+    func sizes(waits: Bool = true, _ measure: @escaping @Sendable () -> Sizes) -> Sizes {
         let before = state.withLock { state in
             defer { state.isMeasuring = true }
             return state
@@ -34,7 +34,7 @@ final class FileSizes: Sendable {
             state.withLock { $0 = (sizes, false) }
             done.signal()
         }
-        _ = done.wait(timeout: .now() + .milliseconds(patience))
+        if waits { _ = done.wait(timeout: .now() + .milliseconds(patience)) }
         return state.withLock { $0.last } ?? last
     }
 }

@@ -107,7 +107,11 @@ final class ServerDisk: ReplicaDisk {
         try epochs.writeCurrent(currentEpoch)
     }
 
-    func rollLog() { log.roll() }
+    func rollLog() {
+        log.roll()
+        // So a question that the disk answers too late gets sizes that are not older than this log.
+        _ = sizes(waits: false)
+    }
 
     func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]]) { snapshots.begin(zxid, parts) }
     func writeSnapshot(_ chunk: [UInt8]) { snapshots.append(chunk) }
@@ -169,8 +173,10 @@ final class ServerDisk: ReplicaDisk {
         snapshots.purge(keeping: count, done: done)
     }
 
-    func sizes() -> (data: Int64, log: Int64) {
-        meter.sizes { [directories, fileSystem] in
+    func sizes() -> (data: Int64, log: Int64) { sizes(waits: true) }
+
+    private func sizes(waits: Bool) -> FileSizes.Sizes {
+        meter.sizes(waits: waits) { [directories, fileSystem] in
             (
                 ServerDisk.size(of: directories.snapshots, in: fileSystem),
                 ServerDisk.size(of: directories.logs, in: fileSystem)
