@@ -101,7 +101,10 @@ package struct Restoration {
                 scan = try LogScan(place.logs, from: start.next, in: place.fileSystem)
                 continue
             }
-            guard let (entry, file, offset) = found else { break }
+            guard let (entry, file, offset) = found else {
+                if let error = scan.damageAtTheEnd() { damage.append(error) }
+                break
+            }
             end = entry.zxid
             let header: TransactionHeader
             do throws(JuteError) {

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from harness import clients, places
+from harness import clients, places, trees
 from harness.slow_disk import SlowDisk
 from harness.waiting import eventually
 from test_change import Launcher
@@ -291,3 +291,22 @@ def test_damage_is_named_and_what_lies_before_it_can_be_restored(make_server, tm
     assert code != 0 and str(log) in err and "offset" in err, err
     out = aviary.do("restore", server.data, "--to", middle, "--plan")
     assert middle in out
+
+
+def test_a_wrong_byte_in_the_last_record_is_named(make_server, tmp_path):
+    aviary, server = Launcher(tmp_path), make_server("aviary").start().wait_serving()
+    session = server.session()
+    for path in ("/first", "/last"):
+        assert trees.create(session, path, b"x" * 100) == path
+    last = server.zxid()
+    # The end of the session would be the last record.
+    server.kill()
+    assert "damaged" not in aviary("restore", server.data, "--plan")[2]
+    log = max((server.data / "version-2").glob("log.*"), key=lambda path: path.stat().st_size)
+    content = bytearray(log.read_bytes())
+    offset = content.index(b"/last") + 1
+    content[offset] ^= 1
+    log.write_bytes(content)
+    code, out, err = aviary("restore", server.data, "--plan")
+    assert code == 0 and f"The last transaction is {last - 1:#x}" in out, out + err
+    assert f"{log} is damaged at offset {offset}" in err and f"transaction {last:#x}" in err, err

@@ -54,6 +54,19 @@ package struct LogScan: ~Copyable {
         return (LogEntry(zxid: found.zxid, bytes: found.entry), walk.file, found.offset)
     }
 
+    /// Returns the damage in the very last record, after `next` has returned nil.
+    ///
+    /// The scan takes that record for one that a crash has torn. If a single wrong byte explains it, it
+    /// may have been acknowledged.
+    package func damageAtTheEnd() -> StorageError? {
+        guard let repair = walk.repairs.first(where: { $0.offset > 0 }),
+            let log = logs.first(where: { $0.path == repair.path }),
+            let record = try? DamagedRecord(in: log, at: repair.offset, of: fileSystem),
+            !record.bytes.places.isEmpty
+        else { return nil }
+        return StorageError(.damaged, repair.reason, path: repair.path, offset: repair.offset)
+    }
+
     /// Returns the next wanted record although there seems to be damage.
     private mutating func readAgain(
         after last: inout Zxid?, where isWanted: (RawSpan) -> Bool
