@@ -6,16 +6,16 @@ import Testing
 
 /// Crash points that few runs reach, with seeds from `simulate --power-losses --first 5000 --seeds 1000`.
 private let rare: [CrashPoint: UInt64] = [
-    CrashPoint(.remove, .snapshot, .starting): 5021,
+    CrashPoint(.remove, .snapshot, .starting): 5002,
     CrashPoint(.truncate, .log, .recovering): 5013,
     CrashPoint(.sync, .log, .recovering): 5013,
-    CrashPoint(.remove, .log, .recovering): 5478,
-    CrashPoint(.remove, .snapshot, .snapshotting): 5006,
-    CrashPoint(.truncate, .log, .truncating): 5035,
-    CrashPoint(.sync, .log, .truncating): 5022,
-    CrashPoint(.remove, .log, .truncating): 5035,
-    CrashPoint(.remove, .snapshot, .truncating): 5041,
-    CrashPoint(.syncDirectory, .other, .truncating): 5035,
+    CrashPoint(.remove, .log, .recovering): 5094,
+    CrashPoint(.remove, .snapshot, .snapshotting): 5002,
+    CrashPoint(.truncate, .log, .truncating): 5019,
+    CrashPoint(.sync, .log, .truncating): 5019,
+    CrashPoint(.remove, .log, .truncating): 5059,
+    CrashPoint(.remove, .snapshot, .truncating): 5063,
+    CrashPoint(.syncDirectory, .other, .truncating): 5059,
 ]
 
 @Test(.enabled(if: Part.has(3)))
