@@ -106,7 +106,7 @@ extension Doctor {
         else { return command }
         let recovery = facts.isExternal ? "aviary recover --plan --data zoo.cfg" : verb("recover")
         return command + (command.contains("#") ? ". If" : "   # if")
-            + " a majority is gone for good: \(recovery)"
+            + " a majority is permanently lost: \(recovery)"
     }
 
     /// Whether the servers that still have data are no quorum.

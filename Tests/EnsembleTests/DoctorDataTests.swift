@@ -29,9 +29,9 @@ struct DoctorDataTests {
         #expect(remedy(facts).hasPrefix("aviary start") && !remedy(facts).contains("recover"))
         var external = facts
         external.isExternal = true
-        #expect(remedy(external).hasSuffix("gone for good: aviary recover --plan --data zoo.cfg"))
+        #expect(remedy(external).hasSuffix("lost: aviary recover --plan --data zoo.cfg"))
         for place in [0, 1] { facts.servers[place].unreachable = "no route to host" }
-        #expect(remedy(facts).hasSuffix("gone for good: aviary recover -e local"))
+        #expect(remedy(facts).hasSuffix("lost: aviary recover -e local"))
     }
 
     @Test("a lost majority comes first, also if no server runs, and nothing starts without data")

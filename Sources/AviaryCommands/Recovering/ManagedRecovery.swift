@@ -224,7 +224,7 @@ struct ManagedRecovery {
                 Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
             }
         }
-        try putAside(earlierSuccessors())
+        try putAside(preparedServers())
         try folder.forgetNextIdentity()
         return Complaint(
             "servers that were lost are back, and a majority has every acknowledged write. The "
@@ -234,7 +234,7 @@ struct ManagedRecovery {
 
     /// Returns a spec with the new servers of the interrupted recovery, without those that `next` has
     /// too; nil if there was no such recovery.
-    private func earlierSuccessors(besides next: [ServerSpec] = []) throws -> EnsembleSpec? {
+    private func preparedServers(besides next: [ServerSpec] = []) throws -> EnsembleSpec? {
         guard let note else { return nil }
         var former = request
         former.lost = note.lost
@@ -268,7 +268,7 @@ struct ManagedRecovery {
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()
         notes.forEach(Program.note)
-        let unused = try earlierSuccessors(besides: spec.servers)
+        let unused = try preparedServers(besides: spec.servers)
         let switches = spec.servers.map {
             DataSwitch(ServerFolder($0, of: spec, in: folder.path))
         }

@@ -66,6 +66,7 @@ final class ServerDisk: ReplicaDisk {
             throw DamageSearch.located(error, in: fileSystem)
         }
         recovered?(Clock.now().monotonicMilliseconds - start)
+        // The first measurement has no time limit, so it comes before the server serves.
         _ = sizes()
         return report
     }
@@ -109,7 +110,7 @@ final class ServerDisk: ReplicaDisk {
 
     func rollLog() {
         log.roll()
-        // So a question that the disk answers too late gets sizes that are not older than this log.
+        // If a later measurement takes too long, its caller gets these sizes.
         _ = sizes(waits: false)
     }
 

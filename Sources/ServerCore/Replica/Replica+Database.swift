@@ -65,8 +65,8 @@ extension Replica {
     /// Ephemerals of sessions that no longer exist are deleted: the transaction that closed such a
     /// session was lost with an old log.
     private func startAlone(_ report: RecoveryReport) throws(StorageError) {
-        // As the first leader of such a history does. The epoch files stay behind, so that the server
-        // cannot bring this epoch into an ensemble that has got the same history.
+        // After a restore, the server takes its epoch from the clock, as the first leader does. It does
+        // not write the epoch files, so it cannot bring this epoch into an ensemble with the same data.
         let clock = Epoch(ofClock: now.wallMilliseconds)
         if report.needsEpochOfClock, clock > lastZxid.epoch { database.begin(clock) }
         writes.lastZxid = lastZxid

@@ -36,8 +36,8 @@ final class SnapshotTransfer {
 
     /// Returns the next sends; nil if the tree was replaced.
     ///
-    /// They have about `limitBytes` more than was held since the last step. So the transfer ends under
-    /// any load, and never holds much more than the size of the database.
+    /// Their size is about `limitBytes` plus the bytes that were held since the last call. So the transfer
+    /// ends under any load, and never holds much more than the size of the database.
     func next(limitBytes: Int) -> [[UInt8]]? {
         var room = limitBytes + newCount
         newCount = 0
