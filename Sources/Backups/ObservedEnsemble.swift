@@ -93,7 +93,7 @@ package struct ObservedEnsemble: Equatable, Sendable {
     package func freeID(using random: inout some RandomNumberGenerator) -> ServerID {
         let taken = Set(members.members.map(\.id.lowestByte))
         while true {
-            let id = ServerID(Int64.random(in: 1 << 40..<1 << 62, using: &random))
+            let id = ServerID(Int64.random(in: ServerID.numbersOfBackups, using: &random))
             if !taken.contains(id.lowestByte) { return id }
         }
     }

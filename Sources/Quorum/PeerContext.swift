@@ -43,6 +43,10 @@ struct PeerContext {
 
     /// Servers of other ensembles that were already reported in the log.
     private var foreigners: Set<ServerID> = []
+    /// Servers that have voted for their data from before a recovery, on their present link.
+    var formerVoters: Set<ServerID> = []
+    /// Servers with data from before a recovery that were already reported in the log.
+    var reportedAsFormer: Set<ServerID> = []
 
     private var lastLink: UInt64 = 0
 

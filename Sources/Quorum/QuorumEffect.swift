@@ -27,6 +27,8 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Writes the epoch whose leader's history this server now has; durable when the effect
     /// completes.
     case persistCurrentEpoch(Epoch)
+    /// Writes the epoch with which the ensemble was recovered; durable when the effect completes.
+    case persistFirstEpoch(Epoch)
     /// Appends proposals to the log in this order, without waiting for the disk. `logged(through:)`
     /// reports when they are durable.
     case append([Proposal])

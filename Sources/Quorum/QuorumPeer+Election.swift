@@ -28,8 +28,9 @@ extension QuorumPeer {
                     learner?.received(notification, from: server, &context)
                 }
                 switch event {
-                case .received(let notification, let server, _)
-                where context.isForeign(notification.ensemble, server):
+                case .received(let notification, let server, let isFirst)
+                where context.isForeign(notification.ensemble, server)
+                    || context.isFormer(notification, from: server, isFirstOnLink: isFirst):
                     break
                 case .received(let notification, let server, let isFirst):
                     let membership = configuration(of: notification, from: server)
@@ -50,7 +51,7 @@ extension QuorumPeer {
             }
             let outgoing = election.outgoing
             election.outgoing = []
-            for (server, notification) in outgoing {
+            for (server, notification) in outgoing where !context.formerVoters.contains(server) {
                 mesh.send(notification, to: server, &context)
             }
             if events.isEmpty && outgoing.isEmpty { return }
@@ -77,7 +78,8 @@ extension QuorumPeer {
             return membership
         } catch {
             guard context.settings.reconfigEnabled, activity == .electing,
-                Membership.version(in: text) > context.committed.version
+                Membership.version(in: text) > context.committed.version,
+                !context.isFormer(version: Membership.version(in: text))
             else { return nil }
             if lastTold?.text != text {
                 context.warn(
@@ -93,7 +95,8 @@ extension QuorumPeer {
     /// Takes over a newer configuration that is in force, while this server looks for a leader.
     private mutating func adopt(_ membership: Membership?) {
         guard activity == .electing, context.settings.reconfigEnabled, let membership,
-            membership.version > context.committed.version, !membership.voters.isEmpty
+            membership.version > context.committed.version, !membership.voters.isEmpty,
+            !context.isFormer(version: membership.version)
         else { return }
         context.activate(membership)
         mesh.beginElection()

@@ -152,6 +152,10 @@ package struct QuorumHistory: Equatable, Sendable {
     /// For a restored history that still needs an epoch from the clock: the milliseconds since 1970 at
     /// which the monotonic clock was 0; nil for every other history.
     package var restoredClock: Int64?
+    /// The lowest epoch that this server may begin; a restore sets it if the clock is too early.
+    package var lowestNextEpoch = Epoch.zero
+    /// The epoch with which the ensemble was recovered; zero if it never was.
+    package var firstEpoch = Epoch.zero
 
     /// Makes the history of a disk.
     package init(

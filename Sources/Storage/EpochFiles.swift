@@ -4,7 +4,8 @@ package import AviaryRecords
 /// The two epochs that a server must remember: the highest one that it has promised to follow, and
 /// the last one whose leader's history it has taken over.
 ///
-/// Both are files with decimal text in the snapshot directory. They are replaced as a whole.
+/// Both are files with decimal text in the snapshot directory. They are replaced as a whole. Data that
+/// was restored or recovered can have two more such files.
 package struct EpochFiles: Sendable {
     /// The epochs on the disk.
     package struct Epochs: Equatable, Sendable {
@@ -20,10 +21,27 @@ package struct EpochFiles: Sendable {
         }
     }
 
+    /// What a restore or a recovery has noted; zero stands for a missing file.
+    package struct Origin: Equatable, Sendable {
+        /// The epoch with which the ensemble was recovered. A server that has promised only lower ones
+        /// has the data of the former ensemble.
+        package var first: Epoch
+        /// The lowest epoch that this server may begin.
+        package var next: Epoch
+
+        /// Makes an origin.
+        package init(first: Epoch, next: Epoch) {
+            self.first = first
+            self.next = next
+        }
+    }
+
     private let fileSystem: any FileSystem
     /// The file of the promised epoch.
     package let acceptedPath: String
     private let currentPath: String
+    private let firstPath: String
+    private let nextPath: String
 
     /// Makes the files of these directories; does not read them yet.
     package init(_ directories: DataDirectories, in fileSystem: any FileSystem) {
@@ -35,6 +53,8 @@ package struct EpochFiles: Sendable {
         self.fileSystem = fileSystem
         self.acceptedPath = snapshots + "/acceptedEpoch"
         self.currentPath = snapshots + "/currentEpoch"
+        self.firstPath = snapshots + "/firstEpoch"
+        self.nextPath = snapshots + "/nextEpoch"
     }
 
     /// Replaces the promised epoch; durable on return.
@@ -45,6 +65,28 @@ package struct EpochFiles: Sendable {
     /// Replaces the epoch of the history; durable on return.
     package func writeCurrent(_ epoch: Epoch) throws(StorageError) {
         try write(epoch, to: currentPath)
+    }
+
+    /// Replaces the epoch with which the ensemble was recovered; durable on return.
+    package func writeFirst(_ epoch: Epoch) throws(StorageError) {
+        try write(epoch, to: firstPath)
+    }
+
+    /// Replaces all that a restore or a recovery has noted; durable on return.
+    package func write(_ origin: Origin) throws(StorageError) {
+        for (epoch, path) in [(origin.first, firstPath), (origin.next, nextPath)] {
+            if epoch > .zero {
+                try write(epoch, to: path)
+            } else if try fileSystem.exists(path) {
+                try fileSystem.remove(path)
+                try fileSystem.syncDirectory(AtomicFile.parent(of: path))
+            }
+        }
+    }
+
+    /// Reads what a restore or a recovery has noted.
+    package func origin() throws(StorageError) -> Origin {
+        Origin(first: try read(firstPath) ?? .zero, next: try read(nextPath) ?? .zero)
     }
 
     private func write(_ epoch: Epoch, to path: String) throws(StorageError) {

@@ -29,3 +29,27 @@ private func history(current: Int32, accepted: Int32, clock: Int64?) -> History 
     led.enter(Epoch(1002))
     #expect(led.nextEpoch(at: 0) == Epoch(1003))
 }
+
+@Test func `a leader begins no lower epoch than a restore has noted`() {
+    var disk = QuorumHistory(
+        lastLogged: zxid(1001, 1), acceptedEpoch: Epoch(1001), currentEpoch: Epoch(1001))
+    disk.lowestNextEpoch = Epoch(100_500)
+    #expect(History(disk, settings: settings(1)).nextEpoch(at: 0) == Epoch(100_500))
+    disk.restoredClock = clock
+    var restored = History(disk, settings: settings(1))
+    #expect(restored.nextEpoch(at: 0) == Epoch(100_500))
+    #expect(restored.nextEpoch(at: 600_000) == Epoch(100_600))
+    restored.accept(Epoch(100_700))
+    #expect(restored.nextEpoch(at: 0) == Epoch(100_701))
+}
+
+@Test func `the epoch of a recovery is never above the promised one`() {
+    var disk = QuorumHistory(
+        lastLogged: zxid(3, 1), acceptedEpoch: Epoch(3), currentEpoch: Epoch(3))
+    // The file is left from the data of another ensemble.
+    disk.firstEpoch = Epoch(1001)
+    var history = History(disk, settings: settings(1))
+    #expect(history.firstEpoch == .zero)
+    let learned = [4, 3, 3, 2].map { history.learn(firstEpoch: Epoch($0)) }
+    #expect(learned == [false, true, false, false] && history.firstEpoch == Epoch(3))
+}

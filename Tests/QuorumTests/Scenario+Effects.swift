@@ -78,6 +78,9 @@ extension Scenario {
         case .persistCurrentEpoch(let epoch):
             note(host, "enters epoch \(epoch)")
             servers[host].disk.persistCurrent(epoch)
+        case .persistFirstEpoch(let epoch):
+            note(host, "notes the recovery with epoch \(epoch)")
+            servers[host].disk.firstEpoch = epoch
         case .append(let proposals):
             note(host, "logs \(proposals.told)")
             servers[host].disk.append(proposals)

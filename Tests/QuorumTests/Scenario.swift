@@ -152,8 +152,8 @@ final class Scenario {
         }
     }
 
-    /// `disk 1 empty`, `disk 1 lost`, or `disk 1 accepted 3 epoch 2 log 1.1 2.1`; each part is
-    /// optional.
+    /// `disk 1 empty`, `disk 1 lost`, or `disk 1 recovered 2 accepted 3 epoch 2 log 1.1 2.1`; each
+    /// part is optional.
     ///
     /// Without this verb, a disk holds the empty database of a server that took part before.
     private func fill(_ verb: ScenarioVerb) throws(ScenarioMistake) {
@@ -172,6 +172,7 @@ final class Scenario {
         while place < verb.words.count {
             switch verb.words[place] {
             case "accepted": disk.persistAccepted(try verb.epoch(place + 1))
+            case "recovered": disk.firstEpoch = try verb.epoch(place + 1)
             case "epoch":
                 disk.persistCurrent(try verb.epoch(place + 1))
                 disk.persistAccepted(max(disk.acceptedEpoch, disk.currentEpoch))

@@ -80,6 +80,8 @@ final class ServerDisk: ReplicaDisk {
             .map { $0 / 1_000_000_000 }
     }
 
+    func origin() throws(StorageError) -> EpochFiles.Origin { try epochs.origin() }
+
     func startEpochs(lastZxid: Zxid, isOnlyVoter: Bool) throws(StorageError) -> EpochFiles.Epochs {
         try epochs.start(lastZxid: lastZxid, isOnlyVoter: isOnlyVoter)
     }
@@ -103,6 +105,8 @@ final class ServerDisk: ReplicaDisk {
     func persist(acceptedEpoch: Epoch) throws(StorageError) {
         try epochs.writeAccepted(acceptedEpoch)
     }
+
+    func persist(firstEpoch: Epoch) throws(StorageError) { try epochs.writeFirst(firstEpoch) }
 
     func persist(currentEpoch: Epoch) throws(StorageError) {
         try epochs.writeCurrent(currentEpoch)

@@ -14,6 +14,8 @@ struct History {
     /// The epoch of the leader whose history is on this disk; never decreases, and is at most
     /// `acceptedEpoch`.
     private(set) var currentEpoch: Epoch
+    /// The epoch with which the ensemble was recovered, or zero; at most `acceptedEpoch`.
+    private(set) var firstEpoch: Epoch
     /// The newest delivered proposals, without gaps, up to `delivered`.
     private(set) var recent = ProposalQueue()
     /// The zxid directly before the first of `recent`, if it is known.
@@ -28,6 +30,7 @@ struct History {
     private(set) var durable: Zxid
     /// See `QuorumHistory.restoredClock`.
     private let restoredClock: Int64?
+    private let lowestNextEpoch: Epoch
     /// The epoch of the last transaction when the history was read.
     private let loadedEpoch: Epoch
     private let countMax: Int
@@ -42,6 +45,9 @@ struct History {
     private init(_ history: QuorumHistory, countMax: Int, sizeMax: Int) {
         self.acceptedEpoch = max(history.acceptedEpoch, history.currentEpoch)
         self.currentEpoch = history.currentEpoch
+        // A file that was left behind says nothing about the data of another ensemble.
+        self.firstEpoch = history.firstEpoch <= history.acceptedEpoch ? history.firstEpoch : .zero
+        self.lowestNextEpoch = history.lowestNextEpoch
         self.delivered = history.lastLogged
         self.aheadThrough = history.aheadThrough
         self.durable = history.lastLogged
@@ -115,8 +121,9 @@ struct History {
     /// The same files may have been restored before, and clients of those servers refuse lower zxids
     /// than they have seen. So the first leader of a restored history takes its epoch from the clock.
     func nextEpoch(at now: Int64) -> Epoch {
-        guard let restoredClock, loadedEpoch == currentEpoch else { return acceptedEpoch.next }
-        return max(acceptedEpoch.next, Epoch(ofClock: restoredClock &+ now))
+        let next = max(acceptedEpoch.next, lowestNextEpoch)
+        guard let restoredClock, loadedEpoch == currentEpoch else { return next }
+        return max(next, Epoch(ofClock: restoredClock &+ now))
     }
 
     // MARK: Changes
@@ -125,10 +132,11 @@ struct History {
     ///
     /// The epochs do not decrease, because they are in files of their own.
     mutating func reload(_ history: QuorumHistory) {
-        let (accepted, current) = (acceptedEpoch, currentEpoch)
+        let (accepted, current, first) = (acceptedEpoch, currentEpoch, firstEpoch)
         self = History(history, countMax: countMax, sizeMax: sizeMax)
         acceptedEpoch = max(accepted, acceptedEpoch)
         currentEpoch = max(current, currentEpoch)
+        firstEpoch = max(first, firstEpoch)
     }
 
     /// Begins an empty history, because the whole ensemble is new.
@@ -144,6 +152,13 @@ struct History {
     mutating func accept(_ epoch: Epoch) {
         precondition(epoch > acceptedEpoch, "a promise only grows")
         acceptedEpoch = epoch
+    }
+
+    /// Notes the epoch with which the leader's ensemble was recovered; returns whether it is new here.
+    mutating func learn(firstEpoch epoch: Epoch) -> Bool {
+        guard epoch > firstEpoch, epoch <= acceptedEpoch else { return false }
+        firstEpoch = epoch
+        return true
     }
 
     mutating func enter(_ epoch: Epoch) {

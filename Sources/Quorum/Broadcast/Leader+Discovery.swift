@@ -10,9 +10,9 @@ extension Leader {
         _ packet: QuorumPacket, at index: Int, _ context: inout PeerContext
     ) {
         let link = learners[index].link
-        guard let info = LearnerInfo(introducing: packet), isAcceptable(info, packet.zxid, context),
-            !context.isForeign(info.ensemble, info.server)
-        else {
+        guard let info = LearnerInfo(introducing: packet), !isStranger(info, packet, &context)
+        else { return drop(link, &context) }
+        guard isAcceptable(info, packet.zxid, context) else {
             noteLaterConfiguration(packet, &context)
             drop(link, &context)
             return

@@ -322,6 +322,11 @@ struct Learner {
             }
             answer = context.history.currentEpoch.rawValue
         }
+        // This server may lead later, and must then know the servers from before a recovery.
+        let first = RecoveryMark.read(atEndOf: packet.data ?? [])
+        if context.history.learn(firstEpoch: first) {
+            context.effects.add(.persistFirstEpoch(first))
+        }
         var writer = JuteWriter(capacity: 4)
         writer.writeInt32(answer)
         // A learner that reports no history gets a snapshot. The wrong report has no other effect:

@@ -132,11 +132,26 @@ extension LearnerMaster {
             && promised.rawValue >= 0 && promised.epoch.rawValue < Int32.max
     }
 
+    /// Returns whether a learner belongs to another ensemble, or to this one before its recovery.
+    ///
+    /// Such a learner must not hear of the epoch. After that promise, its own ensemble could choose a
+    /// higher one.
+    func isStranger(
+        _ info: LearnerInfo, _ packet: QuorumPacket, _ context: inout PeerContext
+    ) -> Bool {
+        context.isForeign(info.ensemble, info.server)
+            || context.isFormer(info.server, promised: packet.zxid.epoch)
+    }
+
     /// Sends LEADERINFO, which offers the epoch.
     mutating func offer(_ epoch: Epoch, at index: Int, _ context: inout PeerContext) {
         var writer = JuteWriter(capacity: 4)
         writer.writeInt32(LearnerInfo.protocolVersion)
         EnsembleMark.write(context.settings.ensemble, to: &writer)
+        // A backup follows every history, also one that is restored with a lower epoch.
+        if !context.isBackup(learners[index].server) {
+            RecoveryMark.write(context.history.firstEpoch, to: &writer)
+        }
         let packet = QuorumPacket(.leaderInfo, zxid: epoch.start, data: writer.copyBytes())
         context.effects.send(learners[index].link, packet)
         learners[index].phase = .offered

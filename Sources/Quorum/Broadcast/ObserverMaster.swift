@@ -66,7 +66,7 @@ struct ObserverMaster: LearnerMaster {
     ) {
         guard packet.kind == .observerInfo, let info = LearnerInfo(introducing: packet),
             isAcceptable(info, packet.zxid, context),
-            !context.isForeign(info.ensemble, info.server), let epoch
+            !isStranger(info, packet, &context), let epoch
         else {
             drop(link, &context)
             return

@@ -34,7 +34,8 @@ extension PeerContext {
         let text = lines.map { $0.dropFirst(PeerContext.prefix.utf8.count) }
         guard
             let heard = try? Membership(text: Array(text.joined(separator: [UInt8(ascii: "\n")]))),
-            heard.version > max(committed.version, lastSeen.version, reported?.version ?? 0)
+            heard.version > max(committed.version, lastSeen.version, reported?.version ?? 0),
+            !isFormer(version: heard.version)
         else { return }
         reported = heard
     }

@@ -67,8 +67,9 @@ extension Replica {
     private func startAlone(_ report: RecoveryReport) throws(StorageError) {
         // After a restore, the server takes its epoch from the clock, as the first leader does. It does
         // not write the epoch files, so it cannot bring this epoch into an ensemble with the same data.
-        let clock = Epoch(ofClock: now.wallMilliseconds)
-        if report.needsEpochOfClock, clock > lastZxid.epoch { database.begin(clock) }
+        let clock = report.needsEpochOfClock ? Epoch(ofClock: now.wallMilliseconds) : .zero
+        let epoch = max(clock, try disk.origin().next)
+        if epoch > max(lastZxid.epoch, .zero) { database.begin(epoch) }
         writes.lastZxid = lastZxid
         role = .standalone
         events.noteRole(role, now)
@@ -133,6 +134,8 @@ extension Replica {
             committedLog: report.recent.map { Proposal(zxid: $0.zxid, bytes: $0.bytes) },
             aheadThrough: database.aheadThrough,
             acceptedEpoch: epochs.accepted, currentEpoch: epochs.current)
+        let origin = try disk.origin()
+        (history.firstEpoch, history.lowestNextEpoch) = (origin.first, origin.next)
         if report.needsEpochOfClock {
             history.restoredClock = now.wallMilliseconds - now.monotonicMilliseconds
         }

@@ -125,6 +125,7 @@ extension Replica {
         switch effect {
         case .persistAcceptedEpoch(let epoch): try disk.persist(acceptedEpoch: epoch)
         case .persistCurrentEpoch(let epoch): try disk.persist(currentEpoch: epoch)
+        case .persistFirstEpoch(let epoch): try disk.persist(firstEpoch: epoch)
         case .append(let proposals):
             if !isPrimary {
                 metrics.add(.learnerProposalReceivedCount, proposals.count)

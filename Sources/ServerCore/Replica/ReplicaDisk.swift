@@ -27,6 +27,9 @@ package protocol ReplicaDisk: AnyObject {
     /// Throws if they contradict the last transaction.
     func startEpochs(lastZxid: Zxid, isOnlyVoter: Bool) throws(StorageError) -> EpochFiles.Epochs
 
+    /// Reads the epochs that a restore or a recovery has noted.
+    func origin() throws(StorageError) -> EpochFiles.Origin
+
     /// Truncates the log after `zxid` and removes later snapshots.
     ///
     /// Changes nothing if the remaining data could not be read back.
@@ -34,6 +37,7 @@ package protocol ReplicaDisk: AnyObject {
 
     func persist(acceptedEpoch: Epoch) throws(StorageError)
     func persist(currentEpoch: Epoch) throws(StorageError)
+    func persist(firstEpoch: Epoch) throws(StorageError)
 
     /// Starts a new log file with the next entry, after everything queued.
     func rollLog()

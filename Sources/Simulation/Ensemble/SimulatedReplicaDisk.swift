@@ -126,6 +126,8 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         return report
     }
 
+    func origin() throws(StorageError) -> EpochFiles.Origin { try epochs.origin() }
+
     func startEpochs(lastZxid: Zxid, isOnlyVoter: Bool) throws(StorageError) -> EpochFiles.Epochs {
         fileSystem.activity = .promising
         defer { fileSystem.activity = nil }
@@ -163,6 +165,8 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         self.acceptedEpoch = acceptedEpoch
         checker?.persisted(server, accepted: acceptedEpoch)
     }
+
+    func persist(firstEpoch: Epoch) throws(StorageError) { try epochs.writeFirst(firstEpoch) }
 
     func persist(currentEpoch: Epoch) throws(StorageError) {
         fileSystem.activity = .promising

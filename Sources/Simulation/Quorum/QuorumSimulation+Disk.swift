@@ -14,6 +14,8 @@ extension QuorumSimulation {
             let isLeader = servers[host].peer?.status.leader == id
             checker.persistsCurrent(id, epoch, servers[host].disk, isLeader: isLeader, fail)
             servers[host].disk.persistCurrent(epoch)
+        case .persistFirstEpoch(let epoch):
+            servers[host].disk.firstEpoch = epoch
         case .append(let proposals):
             servers[host].disk.append(proposals)
             checker.appended(id, servers[host].disk, fail)

@@ -9,6 +9,8 @@ struct ToyDisk {
     private(set) var currentEpoch = Epoch.zero
     /// The epoch before the current one.
     private(set) var formerEpoch = Epoch.zero
+    /// The epoch with which the ensemble was recovered; zero if it never was.
+    var firstEpoch = Epoch.zero
     /// Durable snapshots, in the order of their zxids.
     private(set) var snapshots: [(zxid: Zxid, tree: ToyTree)] = []
     /// Durable entries of the log.
@@ -55,9 +57,10 @@ struct ToyDisk {
         let (tree, replayed) = replay()
         let last = replayed.last?.zxid ?? snapshots.last?.zxid ?? .none
         if last.epoch <= acceptedEpoch { currentEpoch = max(currentEpoch, last.epoch) }
-        let history = QuorumHistory(
+        var history = QuorumHistory(
             lastLogged: last, committedLog: Array(replayed.suffix(recentMax)),
             acceptedEpoch: acceptedEpoch, currentEpoch: currentEpoch)
+        history.firstEpoch = firstEpoch
         return (tree, history)
     }
 
