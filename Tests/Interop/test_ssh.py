@@ -231,6 +231,29 @@ def test_an_ensemble_is_recovered_from_the_host_that_is_left(machines, launcher,
     assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"all the while"
 
 
+def test_a_second_recovery_leaves_no_folder_on_a_host_that_gets_another_server(machines, launcher, kazoo, tmp_path):
+    launcher("up", write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3)), "--detach")
+    kazoo(f"{machines.address(1)}:2181").create("/kept", b"all the while")
+    launcher("wait", "--for", "synced")
+    launcher("down")
+    for number in (2, 3):
+        shutil.rmtree(machines.state(number) / "orders" / str(number) / "data")
+    # Host 3 is to get server 5, which cannot get its data.
+    (machines.state(3) / "orders/5/data/identity/full").mkdir(parents=True)
+    launcher("recover", "--lost", "2,3", "--accept-loss", code=1)
+    assert (machines.state(2) / "orders/4").exists()
+    machines.cut(2)
+    try:
+        words = [places.aviary_binary(), "recover", "--lost", "2,3", "--accept-loss", "--dir", tmp_path / "home"]
+        ran = subprocess.run(words, text=True, capture_output=True, timeout=120)
+        assert ran.returncode == 0 and f"orders/4 on {machines.address(2)} stays, but is not used" in ran.stderr, ran.stderr
+        assert sorted(rows(launcher)) == [1, 4]
+    finally:
+        machines.mend(2)
+    assert [each.name for each in (machines.state(3) / "orders").glob("[0-9]")] == ["4"]
+    assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"all the while"
+
+
 def test_an_ensemble_is_recovered_while_a_server_is_being_added(machines, launcher, kazoo, tmp_path):
     spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
     launcher("up", spec, "--detach")

@@ -171,7 +171,7 @@ struct ManagedRecovery {
     func run(show: (BillText) -> Void) throws -> (ManagedEnsemble, started: [Int]) {
         if let settled {
             show(settled)
-            return try start(found.spec)
+            return try start(found.spec, after: note?.attempt.bill.last ?? .zero)
         }
         let first: Finding
         do { first = try examine() } catch LostMajority.Refusal.returned(let replaced) {
@@ -224,32 +224,13 @@ struct ManagedRecovery {
                 Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
             }
         }
-        try putAside(preparedServers())
+        try UnusedSuccessors(folder: folder, last: note?.attempt.bill.last ?? .zero)
+            .end(with: found.spec)
         try folder.forgetNextIdentity()
         return Complaint(
             "servers that were lost are back, and a majority has every acknowledged write. The "
                 + "interrupted recovery was undone. Start the servers: aviary up --ensemble "
                 + folder.name)
-    }
-
-    /// Returns a spec with the new servers of the interrupted recovery, without those that `next` has
-    /// too; nil if there was no such recovery.
-    private func preparedServers(besides next: [ServerSpec] = []) throws -> EnsembleSpec? {
-        guard let note else { return nil }
-        var former = request
-        former.lost = note.lost
-        var spec = try ManagedRecovery(found, former).nextSpec().spec
-        let known = (found.spec.servers + next).map(\.id)
-        spec.servers.removeAll { known.contains($0.id) }
-        return spec
-    }
-
-    /// Puts aside what the interrupted recovery has prepared for these servers.
-    private func putAside(_ successors: EnsembleSpec?) throws {
-        guard let note, let successors else { return }
-        for server in successors.servers {
-            try putAside(server, of: successors, at: note.attempt.bill.last)
-        }
     }
 
     private func replace(
@@ -268,7 +249,7 @@ struct ManagedRecovery {
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()
         notes.forEach(Program.note)
-        let unused = try preparedServers(besides: spec.servers)
+        try UnusedSuccessors(folder: folder, last: best.last).begin(spec, after: found.spec)
         let switches = spec.servers.map {
             DataSwitch(ServerFolder($0, of: spec, in: folder.path))
         }
@@ -288,9 +269,7 @@ struct ManagedRecovery {
         try found.forgetRestore()
         try retireLost(at: best.last)
         try folder.save(spec)
-        // Not earlier: another attempt would then choose other ids.
-        try putAside(unused)
-        return try start(spec)
+        return try start(spec, after: bill.last)
     }
 
     /// Returns what the next attempt has to know if this one is interrupted.
@@ -311,7 +290,10 @@ struct ManagedRecovery {
     }
 
     /// Ends the recovery after all servers have their data, and starts them.
-    private func start(_ spec: EnsembleSpec) throws -> (ManagedEnsemble, started: [Int]) {
+    private func start(
+        _ spec: EnsembleSpec, after last: Zxid
+    ) throws -> (ManagedEnsemble, started: [Int]) {
+        try UnusedSuccessors(folder: folder, last: last).end(with: spec)
         try folder.adoptNextIdentity()
         try folder.markBegun()
         var next = try ManagedEnsemble(spec, in: folder, binary: Program.path)
@@ -352,12 +334,12 @@ struct ManagedRecovery {
     private func retireLost(at last: Zxid) throws {
         for server in found.spec.servers where isLost(server) {
             try folder.rememberFormer(server)
-            try putAside(server, of: found.spec, at: last)
+            try putAside(server, at: last)
         }
     }
 
-    private func putAside(_ server: ServerSpec, of spec: EnsembleSpec, at last: Zxid) throws {
-        let files = ServerFolder(server, of: spec, in: folder.path)
+    private func putAside(_ server: ServerSpec, at last: Zxid) throws {
+        let files = ServerFolder(server, of: found.spec, in: folder.path)
         if files.ensemblePath != folder.path {
             // On this machine, a folder with this name keeps the id in memory.
             try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
