@@ -36,6 +36,13 @@ package struct Restoration {
     /// each host. A server with a later epoch than the others would not join them, and would win their
     /// next election without their writes. There the first leader takes its epoch from the clock.
     package var reachesAllServers = false
+    /// The latest epoch of other restores that the clock has not passed yet.
+    ///
+    /// Each host can know another one. So it counts for the history only if that reaches all servers,
+    /// and otherwise for the first leader.
+    package var epochOfOthers = Epoch.zero
+    /// Whether the servers refuse those that still have the former data.
+    var endsFormerEnsemble = false
 
     let place: DataPlace
     /// The sessions with ephemeral znodes in the snapshot, if it has a part of later transactions.
@@ -258,7 +265,13 @@ package struct Restoration {
     /// Returns the epoch of a history that is written at `time` (milliseconds since 1970).
     package func epoch(at time: Int64) -> Epoch {
         let known = max(max(end, target).epoch, latestEpoch)
-        return Epoch(restoringAfter: known, at: reachesAllServers ? time : 0)
+        guard reachesAllServers else { return Epoch(restoringAfter: known, at: 0) }
+        return Epoch(restoringAfter: max(known, epochOfOthers), at: time)
+    }
+
+    /// Returns the lowest epoch that a server may begin from a history that is written at `time`.
+    package func nextEpoch(at time: Int64) -> Epoch {
+        max(epoch(at: time), Epoch(restoringAfter: epochOfOthers, at: 0))
     }
 
     /// Writes the history into the directories of a server, which hold no history.
@@ -319,6 +332,10 @@ package struct Restoration {
         let epochs = EpochFiles(directories, in: fileSystem)
         try epochs.writeAccepted(epoch)
         try epochs.writeCurrent(epoch)
+        let next = nextEpoch(at: time)
+        try epochs.write(
+            EpochFiles.Origin(
+                first: endsFormerEnsemble ? epoch : .zero, next: next > epoch ? next : .zero))
         // The snapshot comes last: without it, no server starts from what is there.
         try copy(to: directories.snapshots, in: fileSystem)
     }

@@ -32,6 +32,27 @@ import Testing
     #expect(written.last?.header.time == 99_000)
 }
 
+@Test(arguments: [false, true])
+func `other restores change a history only if it reaches all servers`(reachesAll: Bool) throws {
+    let disk = try HistoryDisk()
+    try disk.snapshot(0)
+    try disk.log(1...5)
+    let place = try DataPlace(at: "/data", in: disk.fileSystem)
+    let history = try Continuation(
+        place, from: try #require(place.snapshots.first), to: Zxid(5), endedSessions: [], at: 0,
+        reachesAllServers: reachesAll, epochOfOthers: Epoch(7000))
+    let new = DataDirectories(data: "/new")
+    try history.write(to: new, in: disk.fileSystem)
+    let files = EpochFiles(new, in: disk.fileSystem)
+    let (stored, origin) = (try files.stored(), try files.origin())
+    let epoch = Epoch(reachesAll ? 8000 : 1000)
+    #expect(stored.current == epoch && stored.accepted == epoch && origin.first == epoch)
+    #expect(origin.next == (reachesAll ? .zero : Epoch(8000)) && history.nextEpoch == Epoch(8000))
+    // The files of one history say nothing about the next one in the same directory.
+    try files.write(EpochFiles.Origin(first: .zero, next: .zero))
+    #expect(try files.origin() == EpochFiles.Origin(first: .zero, next: .zero))
+}
+
 @Test func `damage before the snapshot does not matter`() throws {
     let disk = try HistoryDisk()
     try disk.snapshot(0)

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import re
+import shutil
 import signal
 import subprocess
 import tarfile
@@ -301,3 +302,21 @@ def test_a_managed_ensemble_needs_no_addresses_and_a_folder_has_one_backup(backu
         assert "has nothing yet" not in aviary("backup", "--status", copy.folder)[1]
     finally:
         aviary("down", "--purge")
+
+
+def test_a_backup_goes_on_after_the_recovery_of_an_ensemble_without_a_name(make_ensemble, backup, tmp_path):
+    ensemble = make_ensemble(["aviary"] * 3).start().wait_ready()
+    copy, client = backup("--config", ensemble[1].cfg), clients.kazoo(ensemble.addresses)
+    copy.has(client.create("/kept", b"1", include_data=True)[1].czxid)
+    clients.let_go(client)
+    ensemble.kill()
+    Launcher(tmp_path).do("recover", "--data", ensemble[1].cfg, "--also", copy.folder, "--lost", "2,3", "--into", tmp_path / "new",
+                          "--accept-loss")
+    for server in ensemble:
+        shutil.rmtree(server.data / "version-2")
+        shutil.copytree(tmp_path / "new/version-2", server.data / "version-2")
+    client = clients.kazoo(ensemble.start().wait_ready().addresses)
+    copy.has(client.create("/after", b"2", include_data=True)[1].czxid)
+    clients.let_go(client)
+    assert not any("before the recovery" in server.log for server in ensemble)
+    assert not list(copy.folder.rglob("firstEpoch"))

@@ -263,17 +263,32 @@ def test_an_interrupted_recovery_is_undone_if_the_lost_servers_come_back(aviary,
     assert len(aviary.servers()) == 4 and not (aviary.home / "5").exists()
 
 
-def test_a_second_attempt_that_needs_fewer_new_servers_leaves_no_folder(aviary, kazoo):
+@pytest.mark.parametrize("obstacle", ["identity/full", ""], ids=["while replacing", "while preparing"])
+def test_later_attempts_that_need_fewer_new_servers_leave_no_folder(aviary, kazoo, obstacle):
     aviary.do("up", "--detach", "--ensemble", "orders", "-n", "5")
     kazoo(aviary.addresses()).create("/kept", b"1")
     aviary.do("wait", "--for", "synced")
     copies = crash(aviary, 2, 3, 4, 5)
-    # The last new server cannot get its data.
-    (aviary.home / "9/data/identity/full").mkdir(parents=True)
-    assert aviary("recover", "--lost", "2,3,4,5", "--accept-loss")[0] and (aviary.home / "1/data/before-recovery-1").exists()
+
+    def interrupted(lost, last):
+        """The last new server cannot get its data."""
+        data = aviary.home / last / "data"
+        shutil.rmtree(data, ignore_errors=True)
+        if obstacle:
+            (data / obstacle).mkdir(parents=True)
+        else:
+            data.parent.mkdir(exist_ok=True)
+            data.write_text("")
+        assert aviary("recover", "--lost", lost, "--accept-loss")[0] and (aviary.home / "6").exists()
+        assert (aviary.home / "identity.next").exists() == bool(obstacle)
+        shutil.rmtree(data) if obstacle else data.unlink()
+
+    interrupted("2,3,4,5", "9")
     shutil.copytree(copies[0] / "data", aviary.home / "2/data")
+    interrupted("3,4,5", "8")
     aviary.do("recover", "--lost", "3,4,5", "--accept-loss")
     assert {int(each.name) for each in aviary.home.glob("[0-9]")} == set(aviary.servers()) == {1, 2, 6, 7, 8}
+    assert not (aviary.home / "successors").exists()
     assert kazoo(aviary.addresses()).get("/kept")[0] == b"1"
 
 
@@ -316,9 +331,67 @@ def test_servers_that_something_else_starts_get_new_directories(kind, make_ensem
     code, _, err = aviary(*data, "--lost", "2,3", "--into", target.data)
     assert code == 1 and "nothing was written" in err, err
     code, out, err = aviary(*proposed(err, "--accept-loss"))
-    assert code == 0 and f"recovered into {target.data}" in out and "aviary.ensemble=recovered." in err, out + err
+    assert code == 0 and f"recovered into {target.data}" in out and "Never start server 2 and 3" in err, out + err
     target.start().wait_serving()
     reader = clients.kazoo(target.address)
     assert reader.get("/kept")[0] == b"1" and reader.exists("/mine") is None
     reader.create("/after", b"")
     clients.let_go(reader)
+
+
+@pytest.mark.parametrize("kind", ["aviary", "apache"])
+def test_a_lost_server_cannot_join_although_no_zoo_cfg_was_changed(kind, make_ensemble, tmp_path):
+    """No zoo.cfg names the ensemble, and the new servers have the old ids. Server 3 is of the given kind."""
+    ensemble = make_ensemble(["aviary", "aviary", kind]).start().wait_ready()
+    aviary, client = Launcher(tmp_path), clients.kazoo(ensemble.addresses)
+    one, two, lost = ensemble
+    client.create("/kept", b"1")
+    clients.let_go(client)
+    eventually(lambda: len({server.zxid() for server in ensemble}) == 1, 30, "three equal servers")
+    ensemble.kill()
+    promise = (lost.data / "version-2/acceptedEpoch").read_text()
+    aviary.do("recover", "--data", one.cfg, "--lost", "2,3", "--into", tmp_path / "new", "--accept-loss")
+    for server in (one, two):
+        shutil.rmtree(server.data / "version-2")
+        shutil.copytree(tmp_path / "new/version-2", server.data / "version-2")
+    ensemble.start()
+    client = clients.kazoo(one.wait_serving().address)
+    client.create("/after", b"2")
+    clients.let_go(client)
+    eventually(lambda: "Server 3 has data from before the recovery" in one.log + two.log, 30, "a call of the lost server")
+    # The others elect a leader without it.
+    two.restart().wait_serving()
+    assert lost.alive and lost.mode() is None, lost.log
+    assert (lost.data / "version-2/acceptedEpoch").read_text() == promise
+    # Without its data, it is a new server.
+    lost.stop()
+    shutil.rmtree(lost.data / "version-2")
+    client = clients.kazoo(lost.start().wait_serving().address)
+    assert client.get("/after")[0] == b"2"
+    clients.let_go(client)
+    if kind == "aviary":
+        assert (lost.data / "version-2/firstEpoch").read_text() == (tmp_path / "new/version-2/firstEpoch").read_text()
+
+
+def test_a_former_observer_does_not_bring_the_former_members_back(make_ensemble, tmp_path):
+    """An observer of Apache ZooKeeper names no epoch when it asks for the leader. But it names its members."""
+    settings = {"reconfigEnabled": "true", "standaloneEnabled": "false"}
+    ensemble = make_ensemble(["aviary"] * 3 + ["apache"], config=settings, observers=[4]).start().wait_ready()
+    one, two, _, observer = ensemble
+    ensemble.kill()
+    Launcher(tmp_path).do("recover", "--data", one.cfg, "--lost", "2,3,4", "--into", tmp_path / "new", "--accept-loss")
+    # The new ensemble has servers 1 and 2 only.
+    for server in (one, two):
+        shutil.rmtree(server.data)
+        shutil.copytree(tmp_path / "new", server.data)
+        server.members = ensemble.members[:2]
+        server.write_files()
+    observer.start()
+    one.start()
+    eventually(lambda: "Notification: my state:LOOKING" in observer.log.rpartition("Reading configuration from")[2], 60, "a vote of server 1")
+    client = clients.kazoo(two.start().wait_serving().address)
+    config = client.get("/zookeeper/config")[0].decode()
+    clients.let_go(client)
+    assert re.findall(r"server\.(\d)", config) == ["1", "2"], config
+    eventually(lambda: "Server 4 has data from before the recovery" in one.log + two.log, 60, "a call of the observer")
+    assert observer.mode() is None

@@ -230,14 +230,47 @@ def test_a_restored_server_that_has_run_standalone_continues_as_an_only_voter(fi
     clients.let_go(client)
 
 
+@pytest.mark.parametrize("is_alone", [False, True], ids=["ensemble", "standalone"])
+def test_restores_in_quick_succession_continue_above_each_other(is_alone, files, make_ensemble, make_server, tmp_path):
+    """Files that were restored a moment ago lead to epochs that the clock has not reached."""
+    aviary, young = Launcher(tmp_path), tmp_path / "young"
+    servers = [make_server("aviary", folder="restored")] if is_alone else list(make_ensemble(["aviary"] * 3))
+    zxids = [written_after_restore(aviary, files, servers)]
+    shutil.copytree(servers[0].data, young)
+    for source in (young, young, files):
+        for server in servers:
+            shutil.rmtree(server.data / "version-2")
+        zxids.append(written_after_restore(aviary, source, servers))
+    epochs = [zxid >> 32 for zxid in zxids]
+    assert epochs == sorted(set(epochs)), epochs
+
+
+@pytest.mark.parametrize("is_alone", [False, True], ids=["ensemble", "standalone"])
+def test_apache_continues_above_a_former_restore_with_the_proposed_zxid(is_alone, files, make_ensemble, make_server, tmp_path):
+    aviary = Launcher(tmp_path)
+    servers = [make_server("apache", folder="restored")] if is_alone else list(make_ensemble(["apache"] * 3))
+    first = written_after_restore(aviary, files, servers)
+    for server in servers:
+        shutil.rmtree(server.data / "version-2")
+    err = aviary("restore", files, "--into", servers[0].data, "--plan")[2]
+    words = re.search(r"if Apache ZooKeeper .* (--above 0x\w+)", err)[1].split()
+    assert written_after_restore(aviary, files, servers, *words) >> 32 > first >> 32
+
+
 def test_a_restore_says_when_the_clock_cannot_help(files, make_server, tmp_path):
     aviary, server = Launcher(tmp_path), make_server("aviary", folder="restored")
-    assert "--above" not in aviary("restore", files, "--into", server.data, "--plan")[2]
+    err = aviary("restore", files, "--into", server.data, "--plan")[2]
+    assert "ahead of the clock" not in err, err
     seen = written_after_restore(aviary, files, [server])
-    words = ["restore", server.data, "--into", tmp_path / "again", "--plan"]
-    code, _, err = aviary(*words)
-    assert code == 0 and "If other servers have already started from these files" in err, err
-    assert "--above" not in aviary(*words, "--above", hex(seen))[2]
+    words = ["restore", server.data, "--into", tmp_path / "again"]
+    code, _, err = aviary(*words, "--plan")
+    assert code == 0 and "If another machine has restored them too" in err, err
+    assert "--above" not in aviary(*words, "--plan", "--above", hex(seen))[2]
+    assert not (tmp_path / "home").exists(), "--plan has written a file"
+    # A home that cannot be written stops no restore.
+    (tmp_path / "home").write_text("")
+    code, out, err = aviary(*words)
+    assert code == 0 and "restored into" in out and "the next restore may need --above" in err, out + err
 
 
 def test_a_restore_continues_above_a_named_zxid(files, make_server, tmp_path):

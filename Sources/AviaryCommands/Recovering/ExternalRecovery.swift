@@ -1,3 +1,4 @@
+import AviaryEnsemble
 import AviaryRecords
 import DataHistory
 import Salvage
@@ -32,18 +33,23 @@ struct ExternalRecovery {
     }
 
     /// Writes the history into empty data directories, above the zxid that the user has named.
-    func write(into paths: [String], above seen: SeenOptions) throws {
+    func write(into paths: [String], above seen: SeenOptions, _ home: EnsembleHome) throws {
         let best = servers.disks.remains[bill.source]
         let source = servers.disks.sources[bill.source]
         guard let snapshot = best.snapshot else {
             throw Complaint("\(source.name) has no snapshot")
         }
+        let now = Int64(MachineProbe.time * 1000)
+        let restored = RestoredEpochs(in: home, at: now)
         let history = try Continuation(
             source.place, from: snapshot, to: bill.last,
             after: max(servers.disks.latestEpoch, seen.epoch),
-            endedSessions: bill.endsSessions ? best.sessions : [],
-            at: Int64(MachineProbe.time * 1000))
-        seen.noteIfNeeded(for: history.epoch)
+            endedSessions: bill.endsSessions ? best.sessions : [], at: now,
+            epochOfOthers: restored.latest)
+        seen.advise(
+            for: history.epoch, restored,
+            if: "other servers have been restored or recovered since these files were written")
+        restored.rememberIfPossible(history.nextEpoch)
         for path in paths {
             let directories = DataDirectories(data: Program.absolute(path))
             try history.write(to: directories, in: POSIXFileSystem())
@@ -55,7 +61,8 @@ struct ExternalRecovery {
     func nextSteps(_ paths: [String], without lost: Set<ServerID>) -> String {
         let former = lost.sorted().map(\.description).joined(separator: " and ")
         let digits = String(UInt64.random(in: .min ... .max), radix: 16)
-        let name = (servers.identity ?? "recovered").split(separator: ".")[0]
+        let name = servers.identity?.split(separator: ".").first
+        let line = name.map { " Give them a new name: aviary.ensemble=\($0).\(digits)" } ?? ""
         let free = (servers.members?.members.map(\.id.rawValue).max() ?? 0) + 1
         return """
             Next:
@@ -63,9 +70,8 @@ struct ExternalRecovery {
             2. Give each server of the new ensemble a copy of \(ShellWord.quoted(paths[0])) as its \
             dataDir, with its own id: echo ID > DATA_DIR/myid
                A server in the place of a lost one needs an id that none had before: \(free) or higher.
-            3. In each zoo.cfg, list the new servers only, without dynamicConfigFile. If they are \
-            Aviary, add this line, so that no former server can join: aviary.ensemble=\(name).\(digits)
-            4. Start them.
+            3. In each zoo.cfg, list the new servers only, without dynamicConfigFile.\(line)
+            4. Start them. Servers of Aviary let no server with the former data join.
             """
     }
 }

@@ -20,6 +20,7 @@ struct ManagedRecovery {
         var isLossAccepted: Bool
         /// The words of this command, without those that name the lost servers.
         var command: String
+        var home: EnsembleHome
     }
 
     /// The bill, with the disks that it is about.
@@ -241,10 +242,13 @@ struct ManagedRecovery {
         guard let snapshot = best.snapshot else {
             throw Complaint("\(source.name) has no snapshot")
         }
+        let now = Int64(MachineProbe.time * 1000)
+        let restored = RestoredEpochs(in: request.home, at: now)
         let history = try Continuation(
             source.place, from: snapshot, to: best.last, after: finding.disks.latestEpoch,
             endedSessions: bill.endsSessions ? best.sessions : [],
-            at: Int64(MachineProbe.time * 1000), reachesAllServers: true)
+            at: now, reachesAllServers: true, epochOfOthers: restored.latest)
+        restored.rememberIfPossible(history.nextEpoch)
         // The steps of an interrupted change are for members that are gone.
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()

@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryEnsemble
 import AviaryRecords
 import DataHistory
-import ServerHosts
 
 /// The option with which a user names a zxid that the files do not show.
 struct SeenOptions: ParsableArguments {
@@ -27,13 +27,34 @@ struct SeenOptions: ParsableArguments {
         return zxid.epoch
     }
 
-    /// Tells the user if the clock cannot put a history of this epoch above an earlier one from the same
-    /// files.
-    func noteIfNeeded(for epoch: Epoch) {
-        guard above == nil, epoch >= Epoch(ofClock: Int64(MachineProbe.time * 1000)) else { return }
+    /// Says when a history for new directories needs this option, and with which value.
+    ///
+    /// The program does not use the value itself: on each host it would find another one. `epoch` is
+    /// that of the history. `condition` names the case in which the servers cannot find the value.
+    func advise(for epoch: Epoch, _ restored: RestoredEpochs, if condition: String) {
+        guard above == nil else { return }
+        // With this value, the history begins a step later, at the epoch of the clock.
+        let beforeClock = Epoch(restored.clock.rawValue - Epoch.stepOfRestoration)
+        let value = max(beforeClock, restored.latest)
+        if Epoch(restoringAfter: value, at: 0) > epoch {
+            let more = restored.latest > .zero ? ", or if you type this on other hosts too" : ""
+            Program.note(
+                "if \(condition)\(more): use --above \(value.start), the same value for all servers")
+        }
+        guard epoch >= restored.clock else { return }
         Program.note(
-            "the zxids of these files are ahead of the clock, as shortly after a restore. If other "
-                + "servers have already started from these files, their clients refuse the new "
-                + "ones. Then repeat this into empty directories, with --above and their last zxid")
+            "the zxids of these files are ahead of the clock, as shortly after a restore. If another "
+                + "machine has restored them too, use --above and the last zxid of its servers")
+    }
+}
+
+extension RestoredEpochs {
+    /// Remembers the epoch of a restore, or says why that fails: the restore matters more.
+    func rememberIfPossible(_ epoch: Epoch) {
+        do { try remember(epoch) } catch {
+            Program.note(
+                "\(Complaint(error)?.description ?? String(describing: error)). So the next "
+                    + "restore may need --above and the last zxid of these servers")
+        }
     }
 }

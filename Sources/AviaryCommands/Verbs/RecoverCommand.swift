@@ -110,7 +110,8 @@ struct RecoverCommand: ParsableCommand {
         var found = try ensemble.find()
         let name = found.folder.name
         let request = ManagedRecovery.Request(
-            lost: lostServers ?? [], copies: also, isLossAccepted: acceptLoss, command: command)
+            lost: lostServers ?? [], copies: also, isLossAccepted: acceptLoss, command: command,
+            home: ensemble.place.home)
         if isOnlyPlanned {
             // After an interruption, the look moves files.
             let bill: BillText =
@@ -205,7 +206,7 @@ struct RecoverCommand: ParsableCommand {
                 "nothing was written. To continue without these writes: \(command)"
                     + RecoverCommand.option(lost: lost) + " --accept-loss")
         }
-        try recovery.write(into: into, above: seen)
+        try recovery.write(into: into, above: seen, ensemble.place.home)
         Program.note(recovery.nextSteps(into, without: lost))
     }
 }

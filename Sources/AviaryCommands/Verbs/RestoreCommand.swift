@@ -71,15 +71,22 @@ struct RestoreCommand: AsyncParsableCommand {
         try Program.run {
             if into.isEmpty { settle() }
             var restoration = try find()
+            // All servers need the same history, to the last byte.
+            let now = Int64(MachineProbe.time * 1000)
+            let restored = RestoredEpochs(in: ensemble.place.home, at: now)
             restoration.latestEpoch = max(restoration.latestEpoch, seen.epoch)
+            restoration.epochOfOthers = restored.latest
             // From here on, nothing may end this early, also not a reader that has seen enough.
             Program.showAndGoOn(
                 account(of: restoration, into.isEmpty ? later(than: restoration) : nil))
-            if !into.isEmpty { seen.noteIfNeeded(for: restoration.epoch(at: 0)) }
+            if !into.isEmpty {
+                seen.advise(
+                    for: restoration.epoch(at: now), restored,
+                    if: "Apache ZooKeeper is to run an ensemble that was restored before")
+            }
             if isOnlyPlanned { return }
-            // All servers need the same history, to the last byte.
-            let now = Int64(MachineProbe.time * 1000)
             guard into.isEmpty else {
+                restored.rememberIfPossible(restoration.nextEpoch(at: now))
                 for path in into {
                     let directories = DataDirectories(data: Program.absolute(path))
                     try restoration.write(to: directories, in: POSIXFileSystem(), at: now)
@@ -87,7 +94,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 }
                 return
             }
-            try restoreEnsemble(restoration, at: now)
+            try restoreEnsemble(restoration)
         }
     }
 
@@ -190,9 +197,10 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 
     /// Gives all servers of a stopped ensemble the restored data.
-    private func restoreEnsemble(_ restoration: Restoration, at now: Int64) throws {
+    private func restoreEnsemble(_ restoration: Restoration) throws {
         var found = try ensemble.find()
         let name = found.folder.name
+        let now = Int64(MachineProbe.time * 1000)
         let former = "before-restore-\(now / 1000)"
         // No other command starts a server meanwhile.
         try found.exclusively(for: "restore") { found in
@@ -207,6 +215,8 @@ struct RestoreCommand: AsyncParsableCommand {
             var restoration = restoration
             restoration.latestEpoch = max(restoration.latestEpoch, Epoch(epochs.max() ?? 0))
             restoration.reachesAllServers = true
+            RestoredEpochs(in: ensemble.place.home, at: now)
+                .rememberIfPossible(restoration.nextEpoch(at: now))
             try found.restore(keepingFormerAs: former) { directories, fileSystem in
                 try restoration.write(to: directories, in: fileSystem, at: now)
             }
