@@ -6,17 +6,20 @@ extension PeerContext {
     /// Returns whether a vote must not count, because it comes from the ensemble before a recovery.
     ///
     /// A former server that hears a better vote repeats it, but no leader lets it follow. So a leader
-    /// would wait in vain for its quorum. Therefore this server neither counts nor tells it anything,
-    /// until a new link shows that another program may have its id.
+    /// would wait in vain for its quorum. Therefore its votes do not count until a new link shows that
+    /// another program may have its id, or until it stands with later data: a leader of Apache ZooKeeper
+    /// can have given it that data. It may always tell that it follows another server.
     mutating func isFormer(
         _ notification: Notification, from server: ServerID, isFirstOnLink: Bool
     ) -> Bool {
-        if isFirstOnLink { formerVoters.remove(server) }
+        let isOwn = notification.leader == server
+        if isFirstOnLink || isOwn { formerVoters.remove(server) }
         guard isBeforeRecovery(notification.epoch), !isBackup(server) else {
-            return formerVoters.contains(server)
+            let followsAnother =
+                notification.state == .following && notification.leader != settings.myID
+            return formerVoters.contains(server) && !followsAnother
         }
         // A new server of Apache ZooKeeper repeats the votes of former servers, too.
-        let isOwn = notification.leader == server
         if isOwn { formerVoters.insert(server) }
         reportAsFormer(isOwn || notification.leader.rawValue < 0 ? server : notification.leader)
         return true

@@ -51,7 +51,7 @@ extension QuorumPeer {
             }
             let outgoing = election.outgoing
             election.outgoing = []
-            for (server, notification) in outgoing where !context.formerVoters.contains(server) {
+            for (server, notification) in outgoing {
                 mesh.send(notification, to: server, &context)
             }
             if events.isEmpty && outgoing.isEmpty { return }
