@@ -34,8 +34,6 @@ package struct Continuation {
         self.time = time
     }
 
-    /// The epoch in which the history ends.
-    package var epoch: Epoch { restoration.epoch(at: time) }
     /// The lowest epoch that a server may begin from this history.
     package var nextEpoch: Epoch { restoration.nextEpoch(at: time) }
 

@@ -23,8 +23,9 @@ package struct EpochFiles: Sendable {
 
     /// What a restore or a recovery has noted; zero stands for a missing file.
     package struct Origin: Equatable, Sendable {
-        /// The epoch with which the ensemble was recovered. A server that has promised only lower ones
-        /// has the data of the former ensemble.
+        /// The epoch with which the ensemble was recovered.
+        ///
+        /// A server that has promised only lower ones has the data of the former ensemble.
         package var first: Epoch
         /// The lowest epoch that this server may begin.
         package var next: Epoch

@@ -327,7 +327,8 @@ def test_servers_that_something_else_starts_get_new_directories(kind, make_ensem
     target = make_server(kind, folder="target")
     code, _, err = aviary(*data, "--plan")
     assert code == 1 and "server 2: its disk was not named" in err, err
-    assert "may be missing" in aviary.do(*proposed(err, "--lost 2,3", "--plan"))
+    code, out, err = aviary(*proposed(err, "--lost 2,3", "--plan"))
+    assert code == 0 and "may be missing" in out and "with --above 0x" in err, out + err
     code, _, err = aviary(*data, "--lost", "2,3", "--into", target.data)
     assert code == 1 and "nothing was written" in err, err
     code, out, err = aviary(*proposed(err, "--accept-loss"))

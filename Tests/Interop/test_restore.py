@@ -264,7 +264,7 @@ def test_a_restore_says_when_the_clock_cannot_help(files, make_server, tmp_path)
     seen = written_after_restore(aviary, files, [server])
     words = ["restore", server.data, "--into", tmp_path / "again"]
     code, _, err = aviary(*words, "--plan")
-    assert code == 0 and "If another machine has restored them too" in err, err
+    assert code == 0 and "If another ensemble has run from them" in err, err
     assert "--above" not in aviary(*words, "--plan", "--above", hex(seen))[2]
     assert not (tmp_path / "home").exists(), "--plan has written a file"
     # A home that cannot be written stops no restore.

@@ -32,6 +32,14 @@ struct ExternalRecovery {
         }
     }
 
+    /// Says when the new data needs `--above`.
+    func advise(_ seen: SeenOptions, _ home: EnsembleHome) {
+        seen.advise(
+            for: Epoch(restoringAfter: servers.disks.latestEpoch, at: 0),
+            RestoredEpochs(in: home, at: Int64(MachineProbe.time * 1000)),
+            if: "other servers have been restored or recovered since these files were written")
+    }
+
     /// Writes the history into empty data directories, above the zxid that the user has named.
     func write(into paths: [String], above seen: SeenOptions, _ home: EnsembleHome) throws {
         let best = servers.disks.remains[bill.source]
@@ -46,9 +54,6 @@ struct ExternalRecovery {
             after: max(servers.disks.latestEpoch, seen.epoch),
             endedSessions: bill.endsSessions ? best.sessions : [], at: now,
             epochOfOthers: restored.latest)
-        seen.advise(
-            for: history.epoch, restored,
-            if: "other servers have been restored or recovered since these files were written")
         restored.rememberIfPossible(history.nextEpoch)
         for path in paths {
             let directories = DataDirectories(data: Program.absolute(path))
@@ -71,7 +76,7 @@ struct ExternalRecovery {
             dataDir, with its own id: echo ID > DATA_DIR/myid
                A server in the place of a lost one needs an id that none had before: \(free) or higher.
             3. In each zoo.cfg, list the new servers only, without dynamicConfigFile.\(line)
-            4. Start them. Servers of Aviary let no server with the former data join.
+            4. Start them. A leader of Aviary lets no server with the former data join.
             """
     }
 }

@@ -39,12 +39,15 @@ struct SeenOptions: ParsableArguments {
         if Epoch(restoringAfter: value, at: 0) > epoch {
             let more = restored.latest > .zero ? ", or if you type this on other hosts too" : ""
             Program.note(
-                "if \(condition)\(more): use --above \(value.start), the same value for all servers")
+                "if \(condition)\(more), give all servers their data with --above \(value.start), in "
+                    + "empty directories. Each call proposes another number: use one for all servers"
+            )
         }
         guard epoch >= restored.clock else { return }
         Program.note(
             "the zxids of these files are ahead of the clock, as shortly after a restore. If another "
-                + "machine has restored them too, use --above and the last zxid of its servers")
+                + "ensemble has run from them, and you have not restored it on this machine, give all "
+                + "new servers their data with one --above: the last zxid of that ensemble")
     }
 }
 

@@ -199,6 +199,7 @@ struct RecoverCommand: ParsableCommand {
         let lost = lostServers ?? []
         let recovery = try ExternalRecovery(servers, without: lost, command: command)
         let bill = BillText(recovery.bill, servers.disks)
+        recovery.advise(seen, ensemble.place.home)
         if isOnlyPlanned { return show(bill, nil) }
         output.showAndGoOn(.object(bill.fields), bill.text)
         guard recovery.bill.isEmpty || acceptLoss else {

@@ -8,8 +8,9 @@ internal import Storage
 /// The clock puts a later restore above all others. But a restore of files that were restored a moment
 /// ago skips epochs that the clock has not reached, and the files of the next restore may not show that.
 package struct RestoredEpochs {
-    /// An epoch that is further ahead comes from a wrong clock or from `--above`. It concerns only one
-    /// ensemble.
+    /// The greatest lead over the clock that is remembered.
+    ///
+    /// A greater one comes from a wrong clock or from `--above`, and concerns only one ensemble.
     private static let leadMax: Int32 = 86_400
 
     private let home: String
