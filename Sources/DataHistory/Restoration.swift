@@ -36,10 +36,10 @@ package struct Restoration {
     /// each host. A server with a later epoch than the others would not join them, and would win their
     /// next election without their writes. There the first leader takes its epoch from the clock.
     package var reachesAllServers = false
-    /// The latest epoch of other restores that the clock has not passed yet.
+    /// The latest epoch of the restores on this machine that were ahead of the clock.
     ///
-    /// Each host can know another one. So it counts for the history only if that reaches all servers,
-    /// and otherwise for the first leader.
+    /// The value can differ between hosts. So it changes the history only if `reachesAllServers` is true.
+    /// Otherwise it only raises the epoch that the first leader begins.
     package var epochOfOthers = Epoch.zero
     /// Whether the servers refuse those that still have the former data.
     var endsFormerEnsemble = false

@@ -5,10 +5,12 @@ import AviaryRecords
 extension PeerContext {
     /// Returns whether a vote must not count, because it comes from the ensemble before a recovery.
     ///
-    /// A former server that hears a better vote repeats it, but no leader lets it follow. So a leader
-    /// would wait in vain for its quorum. Therefore its votes do not count until a new link shows that
-    /// another program may have its id, or until it stands with later data: a leader of Apache ZooKeeper
-    /// can have given it that data. It may always tell that it follows another server.
+    /// A former server repeats the better vote of a recovered server, but cannot follow that server. If
+    /// such a vote counted, the winner would wait for a quorum that never comes. So it does not count.
+    /// Only the news that the former server follows a third server is used.
+    ///
+    /// Its votes count again on a new link, because a new server may have its id. They also count when
+    /// it votes for itself with new data, which a leader of Apache ZooKeeper can have sent.
     mutating func isFormer(
         _ notification: Notification, from server: ServerID, isFirstOnLink: Bool
     ) -> Bool {
@@ -20,7 +22,7 @@ extension PeerContext {
             return formerVoters.contains(server) && !followsAnother
         }
         // A new server of Apache ZooKeeper repeats the votes of former servers, too.
-        if isOwn { formerVoters.insert(server) }
+        if isOwn, everyVoter.contains(server) { formerVoters.insert(server) }
         reportAsFormer(isOwn || notification.leader.rawValue < 0 ? server : notification.leader)
         return true
     }
@@ -48,7 +50,7 @@ extension PeerContext {
 
     /// Warns once per server.
     private mutating func reportAsFormer(_ server: ServerID) {
-        guard reportedAsFormer.insert(server).inserted else { return }
+        guard isNewStranger(server) else { return }
         warn(
             "Server \(server) has data from before the recovery of this ensemble: it is ignored."
                 + " Stop it, and never start it with that data again")

@@ -41,12 +41,12 @@ struct PeerContext {
     var silences = SilenceHistory()
     var lostLeader: LostLeader?
 
-    /// Servers of other ensembles that were already reported in the log.
-    private var foreigners: Set<ServerID> = []
-    /// Servers that have voted for their data from before a recovery, on their present link.
+    /// Servers of other ensembles, or from before a recovery, that were already reported in the log.
+    private var strangers: Set<ServerID> = []
+    /// Voters that have voted for their data from before a recovery, on their present link.
     var formerVoters: Set<ServerID> = []
-    /// Servers with data from before a recovery that were already reported in the log.
-    var reportedAsFormer: Set<ServerID> = []
+    /// The most servers in `strangers`, whose ids come from the network.
+    private static let strangerCountMax = 512
 
     private var lastLink: UInt64 = 0
 
@@ -98,13 +98,18 @@ struct PeerContext {
     /// Warns once per server.
     mutating func isForeign(_ ensemble: ByteString?, _ server: ServerID) -> Bool {
         guard let ensemble, let own = settings.ensemble, ensemble != own else { return false }
-        if foreigners.insert(server).inserted {
+        if isNewStranger(server) {
             warn(
                 "Server \(server) belongs to the ensemble \(ensemble), and this server to \(own):"
                     + " it is ignored. Check the server.\(server) line and the ports in the"
                     + " configuration")
         }
         return true
+    }
+
+    /// Notes a server that is ignored, and returns whether the log should report it.
+    mutating func isNewStranger(_ server: ServerID) -> Bool {
+        strangers.count < PeerContext.strangerCountMax && strangers.insert(server).inserted
     }
 
     /// The limit for discovery and for synchronization, each, in milliseconds.

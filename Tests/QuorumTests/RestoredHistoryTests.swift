@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import Quorum
@@ -52,4 +53,13 @@ private func history(current: Int32, accepted: Int32, clock: Int64?) -> History 
     #expect(history.firstEpoch == .zero)
     let learned = [4, 3, 3, 2].map { history.learn(firstEpoch: Epoch($0)) }
     #expect(learned == [false, true, false, false] && history.firstEpoch == Epoch(3))
+}
+
+@Test func `ids from the network cannot fill the memory or the log`() {
+    var context = PeerContext(
+        settings: settings(1), history: history(current: 1001, accepted: 1001, clock: nil),
+        membership: Membership(version: 0, members: [1, 2, 3].map { member($0) }), lastSeen: nil,
+        isReadable: { _ in true })
+    let reported = (10..<2000).filter { context.isNewStranger(ServerID($0)) }
+    #expect(reported.count == 512)
 }

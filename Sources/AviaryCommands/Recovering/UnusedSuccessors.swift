@@ -39,7 +39,9 @@ struct UnusedSuccessors {
         try folder.forgetSuccessors()
     }
 
-    /// Only tells of a failure: a folder that stays must not stop the recovery.
+    /// Moves the folder away on its host.
+    ///
+    /// A failure is only reported, and the recovery goes on.
     private func putAsideOnHost(_ files: ServerFolder) {
         do { try files.putAside(version: last.rawValue) } catch {
             Program.note("\(files.path) on \(files.server.host) stays, but is not used: \(error)")

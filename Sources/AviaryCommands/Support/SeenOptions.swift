@@ -29,8 +29,8 @@ struct SeenOptions: ParsableArguments {
 
     /// Says when a history for new directories needs this option, and with which value.
     ///
-    /// The program does not use the value itself: on each host it would find another one. `epoch` is
-    /// that of the history. `condition` names the case in which the servers cannot find the value.
+    /// The program only proposes the value. If it used the value, each host would get another history.
+    /// `epoch` is that of the history. `condition` tells the user when the option is needed.
     func advise(for epoch: Epoch, _ restored: RestoredEpochs, if condition: String) {
         guard above == nil else { return }
         // With this value, the history begins a step later, at the epoch of the clock.

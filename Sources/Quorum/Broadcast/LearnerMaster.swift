@@ -134,8 +134,8 @@ extension LearnerMaster {
 
     /// Returns whether a learner belongs to another ensemble, or to this one before its recovery.
     ///
-    /// Such a learner must not hear of the epoch. After that promise, its own ensemble could choose a
-    /// higher one.
+    /// Such a learner must not promise our epoch. Its own ensemble would then choose a higher epoch,
+    /// and would no longer look older.
     func isStranger(
         _ info: LearnerInfo, _ packet: QuorumPacket, _ context: inout PeerContext
     ) -> Bool {
