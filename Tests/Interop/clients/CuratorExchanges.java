@@ -44,6 +44,7 @@ public class CuratorExchanges {
         for (String line = tasks.readLine(); line != null; line = tasks.readLine()) {
             String result;
             try {
+                catchUp();
                 result = perform(line.split(" "));
             } catch (Exception error) {
                 result = error.toString();
@@ -51,6 +52,13 @@ public class CuratorExchanges {
             System.out.println("= " + result);
         }
         System.exit(0);
+    }
+
+    /** Curator's recipes read without a sync, and the partner may have written at another server. */
+    private static void catchUp() throws Exception {
+        CountDownLatch done = new CountDownLatch(1);
+        client.sync().inBackground((sender, event) -> done.countDown()).forPath("/");
+        done.await();
     }
 
     private static String perform(String[] words) throws Exception {

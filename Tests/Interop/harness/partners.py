@@ -56,6 +56,8 @@ class Kazoo:
         self.thread, self.result = concurrent.futures.ThreadPoolExecutor(1), None
 
     def tell(self, task, *words):
+        # Kazoo's recipes read without a sync, and the partner may have written at another server.
+        self.client.sync("/")
         self.result = self.thread.submit(getattr(self, task), *words)
 
     def answer(self):
