@@ -142,6 +142,7 @@ package struct EnterProcedure: Procedure {
     private var placing: PlaceProcedure?
     /// Whether this member has removed what an earlier round may have left.
     private var isPrepared = false
+    private var hasLooked = false
     private var isOpening = false
 
     static let ready: ByteString = "ready"
@@ -160,7 +161,11 @@ package struct EnterProcedure: Procedure {
         let ready = folder.appending(Self.ready)
         if !isPrepared {
             switch reply {
-            case nil: return .ask(.children(folder, watch: false))
+            // A server that lags behind may still show a round that has ended.
+            case nil: return .ask(.sync(folder))
+            case .done where !hasLooked:
+                hasLooked = true
+                return .ask(.children(folder, watch: false))
             // The last members of an earlier round have failed. The barrier would stay open.
             case .children([Self.ready], _): return .ask(.delete(ready))
             case .failed(let code) where code != .noNode: return .fail(code, folder)

@@ -20,11 +20,14 @@ public struct CachedZnode: Equatable, Sendable {
 
 /// Keeps a copy of a znode, and of the znodes below it down to some depth.
 ///
+/// The first copy has all changes that were complete at the start, because the server catches up first.
 /// The copy is never older than before: a session sees only newer states, also from another server.
 /// Watches report each change once. After a move, the client sets them again with the zxid that it
 /// has seen, so the server reports what was missed.
 package struct CacheMachine: RecipeMachine {
     package enum Purpose: Hashable, Sendable {
+        /// Lets the server catch up before the first read.
+        case start
         case data(Path)
         case children(Path)
         /// Waits for the creation of the top znode.
@@ -73,8 +76,9 @@ package struct CacheMachine: RecipeMachine {
         _ event: RecipeEvent<Purpose, Command>, _ context: inout Context
     ) {
         switch event {
-        case .started: track(top, &context)
-        case .deadline: break
+        case .started: send(.start, &context)
+        case .replied(.start, _, _): track(top, &context)
+        case .deadline, .fired(.start): break
         case .commanded(.stop): context.finish()
         case .sessionEnded(let end): context.report(.ended(.session(end)))
         case .fired(.appearance): track(top, &context)
@@ -116,6 +120,7 @@ package struct CacheMachine: RecipeMachine {
     private func send(_ purpose: Purpose, _ context: inout Context) {
         let request: RecipeRequest =
             switch purpose {
+            case .start: .catchUp(top)
             case .data(let path): .getData(path, watch: true)
             case .children(let path): .children(path, watch: true)
             case .appearance: .exists(top, watch: true)

@@ -48,6 +48,7 @@ package struct CounterProcedure: Procedure {
     let acl: [ACL]
     private var sum: Int64 = 0
     private var isChanging = false
+    private var isCaughtUp = false
 
     package init(path: Path, format: CounterFormat, amount: Int64, acl: [ACL]) {
         self.path = path
@@ -73,7 +74,7 @@ package struct CounterProcedure: Procedure {
         let (path, acl) = (path, acl)
         switch reply {
         case .data(let bytes, let stat):
-            guard let number = format.number(bytes) else { return .fail(.marshallingError, path) }
+            guard let number = format.number(bytes) else { return refuse(.marshallingError) }
             return change(number) { .setData(path, data: $0, version: stat.version) }
         case .failed(.noNode):
             return change(0) { .create(path, data: $0, acl: acl, .persistent) }
@@ -82,11 +83,18 @@ package struct CounterProcedure: Procedure {
         }
     }
 
+    /// Fails because of the stored value, unless a server that lags behind may have shown an old one.
+    private mutating func refuse(_ code: ErrorCode) -> ProcedureStep<Int64> {
+        if isCaughtUp { return .fail(code, path) }
+        isCaughtUp = true
+        return .ask(.catchUp(path))
+    }
+
     private mutating func change(
         _ number: Int64, _ make: ([UInt8]) -> RecipeChange
     ) -> ProcedureStep<Int64> {
         let (sum, isTooGreat) = number.addingReportingOverflow(amount)
-        guard !isTooGreat, let bytes = format.bytes(sum) else { return .fail(.badArguments, path) }
+        guard !isTooGreat, let bytes = format.bytes(sum) else { return refuse(.badArguments) }
         self.sum = sum
         isChanging = true
         return .commit([make(bytes)])

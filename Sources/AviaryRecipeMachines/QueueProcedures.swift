@@ -47,6 +47,10 @@ package struct TakeProcedure: Procedure {
     private var items: [ByteString] = []
     private var item: (path: Path, data: [UInt8])?
     private var isWatching = false
+    /// Whether the server has caught up with the leader since the beginning.
+    ///
+    /// Until then a queue that looks empty may have an item.
+    private var isCaughtUp = false
 
     package init(folder: Path, prefix: ByteString, acl: [ACL]) {
         self.folder = folder
@@ -71,7 +75,10 @@ package struct TakeProcedure: Procedure {
             if !items.isEmpty { return tryNext() }
             if isWatching { return .wait }
             isWatching = true
-            return .ask(.children(folder, watch: true))
+            if isCaughtUp { return .ask(.children(folder, watch: true)) }
+            isCaughtUp = true
+            return .ask(.catchUp(folder))
+        case .done: return .ask(.children(folder, watch: true))
         case .data(let data, let stat):
             guard let name = items.popLast() else { return tryNext() }
             let path = folder.appending(name)

@@ -110,6 +110,10 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
         _ reply: RecipeReply, _ number: UInt64, _ now: Int64, _ effects: inout [Effect]
     ) {
         guard let asked = requests[number] else { return }
+        if case .catchUp = asked.request, reply == .failed(.notReadOnly) {
+            // The caller has allowed a read-only server, which has no leader to catch up with.
+            return received(.done, number, now, &effects)
+        }
         switch reply {
         case .failed(.sessionExpired): return enter(.ended(.expired), now, &effects)
         case .failed(.authFailed): return enter(.ended(.authFailed), now, &effects)

@@ -35,12 +35,16 @@ package enum RecipeRequest: Hashable, Sendable {
     ///
     /// The reply also proves that the leader knew the session after the request was sent.
     case sync(Path)
+    /// Like `sync`, but it proves nothing, and succeeds at once on a read-only server.
+    ///
+    /// A recipe sends it before a read whose result the caller gets.
+    case catchUp(Path)
 
     /// Whether the server needs a quorum to answer.
     var isForQuorum: Bool {
         switch self {
         case .create, .delete, .setData, .commit, .sync: true
-        case .getData, .exists, .children: false
+        case .getData, .exists, .children, .catchUp: false
         }
     }
 
@@ -48,7 +52,7 @@ package enum RecipeRequest: Hashable, Sendable {
     var isRead: Bool {
         switch self {
         case .create, .delete, .setData, .commit: false
-        case .getData, .exists, .children, .sync: true
+        case .getData, .exists, .children, .sync, .catchUp: true
         }
     }
 
@@ -58,7 +62,7 @@ package enum RecipeRequest: Hashable, Sendable {
             switch self {
             case .getData(_, let watch), .exists(_, let watch), .children(_, let watch):
                 return watch
-            case .create, .delete, .setData, .commit, .sync: return false
+            case .create, .delete, .setData, .commit, .sync, .catchUp: return false
             }
         }
         return false
@@ -77,7 +81,7 @@ package enum RecipeReply: Equatable, Sendable {
     case children([ByteString], Stat)
     /// All changes were performed; each creation has its path here.
     case committed([Path?])
-    /// The answer to `delete` and `sync`.
+    /// The answer to `delete`, `sync` and `catchUp`.
     case done
     /// The request failed.
     ///

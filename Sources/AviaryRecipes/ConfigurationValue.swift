@@ -21,8 +21,11 @@ public struct ConfigurationValue: Sendable {
     }
 
     /// Reads the value; nil if the znode does not exist.
+    ///
+    /// The value includes each change that any client has completed before this call.
     public func current() async throws(RecipeError) -> CachedZnode? {
         do throws(ZooKeeperError) {
+            try await client.catchUp(path)
             let znode = try await client.getData(path)
             return CachedZnode(data: znode.data ?? [], stat: znode.stat)
         } catch {

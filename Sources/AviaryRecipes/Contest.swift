@@ -59,6 +59,7 @@ struct Contest: Sendable {
     func contenders() async throws(RecipeError) -> [Contender] {
         let names: [ByteString]
         do throws(ZooKeeperError) {
+            try await client.catchUp(folder)
             names = try await client.getChildren(folder).children
         } catch {
             if error.code == .noNode { return [] }

@@ -26,6 +26,17 @@ extension ZooKeeperClient {
         guard let result = await ending.value else { throw RecipeError(.cancelled, path) }
         return try result.get()
     }
+
+    /// Lets the next reads see all changes that any client has completed before this call.
+    ///
+    /// A read-only server has no leader to catch up with, and answers from the state that it has.
+    func catchUp(_ path: Path) async throws(ZooKeeperError) {
+        do {
+            try await sync(path)
+        } catch {
+            if error.code != .notReadOnly { throw error }
+        }
+    }
 }
 
 /// New random UUIDs.

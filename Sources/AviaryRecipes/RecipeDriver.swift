@@ -150,7 +150,7 @@ extension ZooKeeperClient {
                         guard case .created(let path, _) = result else { return nil }
                         return path
                     })
-            case .sync(let path):
+            case .sync(let path), .catchUp(let path):
                 try await sync(path)
                 return .done
             }

@@ -8,7 +8,10 @@ private let server = ProcessInfo.processInfo.environment["AVIARY_TEST_EXCHANGES"
 /// The side of Swift in `Tests/Interop/test_exchanges.py`: it reads a task in each line, and prints its result.
 @Test(.enabled(if: server != nil))
 func `recipes do what the partner of other libraries asks for`() async throws {
-    let partner = Partner(client: try await ZooKeeperClient.connect(to: try #require(server)))
+    var options = ZooKeeperClient.Options()
+    options.allowsReadOnly = true
+    let client = try await ZooKeeperClient.connect(to: try #require(server), options: options)
+    let partner = Partner(client: client)
     while let line = readLine() {
         var result: String
         do {
@@ -73,9 +76,26 @@ private actor Partner {
             where copy.values.contains(where: { $0.text == word }) {
                 break
             }
+        case "look": return try await look(Path(path), word)
         default: return try await meet(task, Path(path), Int(word) ?? 0)
         }
         return "yes"
+    }
+
+    /// Returns the first answer of a recipe, without waiting for another one.
+    private func look(_ path: Path, _ kind: String) async throws -> String {
+        let value = ConfigurationValue(client, path)
+        switch kind {
+        case "value": return try await value.current()?.text ?? "none"
+        case "changes":
+            for try await first in value.changes { return first?.text ?? "none" }
+            return "cancelled"
+        case "holder":
+            return try await DistributedLock(client, path).contenders().first?.identity ?? "none"
+        default:
+            let queue = DistributedQueue(client, path, names: .kazoo)
+            return String(decoding: try await queue.take(within: .zero), as: UTF8.self)
+        }
     }
 
     private func take(_ path: String, _ kind: String, isPatient: Bool) async throws -> String {

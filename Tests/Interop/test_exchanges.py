@@ -3,7 +3,9 @@ import contextlib
 
 import pytest
 
-from harness import partners
+from harness import partners, places
+from harness.delay import Delay
+from harness.waiting import eventually
 from test_swift_client import build  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.ours
@@ -76,6 +78,7 @@ def see_changes(swift, other, path):
     assert other.ask("replace", path, "theirs") == "yes"
     assert swift.ask("see", path, "theirs") == swift.ask("copy", path, "theirs") == "yes"
     assert swift.ask("replace", path, "ours") == "true"
+    other.client.sync(path)
     assert other.client.get(path)[0] == b"ours"
 
 
@@ -107,3 +110,50 @@ def test_recipes_work_together_with_those_of_other_libraries(make_ensemble, kazo
         for name, other in (("java", java), ("python", python)):
             hold_up(swift, other, f"/barrier/{name}")
             meet(swift, other, f"/double/{name}")
+
+
+# What a client of kazoo writes, the task that reads it, and the result.
+FACTS = [
+    ("/counter", b"301", ("value", "/counter", "kazoo"), "301"),
+    ("/value", b"new", ("look", "/value", "value"), "new"),
+    ("/followed", b"first", ("look", "/followed", "changes"), "first"),
+    ("/lock/a-lock-0000000001", b"heron", ("look", "/lock", "holder"), "heron"),
+]
+
+
+def test_recipes_see_completed_changes_at_a_server_that_lags(make_ensemble, kazoo, build):  # noqa: F811
+    """The observer learns each change a fifth of a second after its writer."""
+    port = places.free_port()
+    ensemble = make_ensemble(3, config={"observerMasterPort": port}, observers=[3])
+    with contextlib.ExitStack() as stack:
+        delay = stack.enter_context(contextlib.closing(Delay(port, 0.2)))
+        ensemble[3].config["observerMasterPort"] = delay.port
+        ensemble[3].write_files()
+        writer = kazoo(ensemble.start_led_by(2)[2].address)
+        writer.create("/queue")
+        swift = partners.aviary(build, ensemble[3].address)
+        stack.callback(swift.end)
+        assert swift.ask("look", "/value", "value") == "none"
+        found = []
+        facts = [*FACTS, ("/queue/entry-100-0000000001", b"item", ("look", "/queue", "queue"), "item")]
+        for path, data, task, _ in facts:
+            writer.create(path, data, makepath=True)
+            found.append(swift.ask(*task))
+        assert found == [fact[-1] for fact in facts]
+
+
+def test_recipes_read_from_a_server_without_a_quorum(make_ensemble, kazoo, build):  # noqa: F811
+    """Such a server rejects the sync with which a recipe lets its server catch up."""
+    ensemble = make_ensemble(2)
+    ensemble[1].properties = ["readonlymode.enabled=true"]
+    writer = kazoo(ensemble.start_led_by(2)[1].address)
+    for path, data, _, _ in FACTS:
+        writer.create(path, data, makepath=True)
+    writer.stop()
+    ensemble[2].kill()
+    eventually(lambda: ensemble[1].mode() == "read-only", 30, "a read-only server")
+    swift = partners.aviary(build, ensemble[1].address)
+    try:
+        assert [swift.ask(*task) for _, _, task, _ in FACTS] == [fact[-1] for fact in FACTS]
+    finally:
+        swift.end()

@@ -66,6 +66,8 @@ private func start<Steps: Procedure>(_ steps: Steps) -> Conversation<ProcedureMa
     func enter(_ names: RecipeReply) -> [String] {
         var entering = start(
             EnterProcedure(folder: "/a/b", id: "1", countMin: 2, data: [], acl: ACL.open))
+        #expect(entering.take() == ["sync /a/b"])
+        entering.reply("sync", .done)
         entering.reply("list", names)
         entering.reply("delete", .done)
         return entering.take()

@@ -101,6 +101,8 @@ private let change = "commit set /c [52] 7, create /c.receipts/x ephemeral"
 @Test func `a cache reads each change once, and reports complete states`() {
     var cache = Conversation(CacheMachine(top: "/t", depthMax: 1))
     cache.tell(.started)
+    #expect(cache.take() == ["catch up /t"])
+    cache.reply("catch up", .done)
     cache.reply("get /t", .data([1], .created(1)))
     cache.reply("list /t", .names("a"))
     #expect(cache.take() == ["get /t watch", "list /t watch", "get /t/a watch"])

@@ -84,6 +84,7 @@ struct Conversation<Machine: RecipeMachine> {
         case .children(let path, let watch): "list \(path)\(watch ? " watch" : "")"
         case .commit(let changes): "commit " + changes.map(line).joined(separator: ", ")
         case .sync(let path): "sync \(path)"
+        case .catchUp(let path): "catch up \(path)"
         }
     }
 }

@@ -14,7 +14,7 @@ extension RecipeRequest {
         case .exists: .exists
         case .children: .getChildren2
         case .commit: .multi
-        case .sync: .sync
+        case .sync, .catchUp: .sync
         }
     }
 
@@ -32,7 +32,7 @@ extension RecipeRequest {
         case .commit(let changes):
             for change in changes { change.write(to: &writer) }
             MultiHeader.end.write(to: &writer)
-        case .sync(let path): writer.writeBuffer(path.bytes)
+        case .sync(let path), .catchUp(let path): writer.writeBuffer(path.bytes)
         }
     }
 
@@ -45,7 +45,7 @@ extension RecipeRequest {
             case .create:
                 let created = try Create2Response(from: &reader)
                 return .created(created.path, created.stat)
-            case .delete, .sync: return .done
+            case .delete, .sync, .catchUp: return .done
             case .setData: return .changed(try Stat(from: &reader))
             case .exists: return .existence(try Stat(from: &reader))
             case .getData:
