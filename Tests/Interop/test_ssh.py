@@ -254,6 +254,27 @@ def test_a_second_recovery_leaves_no_folder_on_a_host_that_gets_another_server(m
     assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"all the while"
 
 
+def test_a_second_recovery_puts_aside_the_folder_of_an_id_that_goes_to_another_host(machines, launcher, kazoo, tmp_path):
+    launcher("up", write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3)), "--detach")
+    kazoo(f"{machines.address(1)}:2181").create("/kept", b"all the while")
+    launcher("wait", "--for", "synced")
+    launcher("down")
+    for number in (2, 3):
+        shutil.rmtree(machines.state(number) / "orders" / str(number) / "data")
+    # While host 2 is away, host 3 is to get server 4, which cannot get its data.
+    (machines.state(3) / "orders/4/data/identity/full").mkdir(parents=True)
+    machines.cut(2)
+    try:
+        launcher("recover", "--lost", "2,3", "--accept-loss", code=1)
+    finally:
+        machines.mend(2)
+    launcher("recover", "--lost", "2,3", "--accept-loss")
+    assert sorted(rows(launcher)) == [1, 4, 5]
+    assert [[each.name for each in (machines.state(number) / "orders").glob("[0-9]")] for number in (2, 3)] == [["4"], ["5"]]
+    assert len(list((machines.state(3) / "orders/removed").glob("4-*/data/identity/full"))) == 1
+    assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"all the while"
+
+
 def test_an_ensemble_is_recovered_while_a_server_is_being_added(machines, launcher, kazoo, tmp_path):
     spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
     launcher("up", spec, "--detach")
