@@ -28,3 +28,10 @@ func `leaders that take their epochs from different clocks keep all promises`(se
     #expect(simulation.run() == nil)
     #expect(simulation.latestEpoch > 30_000_000)
 }
+
+@Test(arguments: Part.of(1...700 as ClosedRange<UInt64>, few: 20))
+func `former and recovered servers stay apart, and a recovered majority works`(seed: UInt64) {
+    var options = QuorumSimulation.Options()
+    options.isRecovered = true
+    #expect(QuorumSimulation(seed: seed, options: options).run() == nil)
+}

@@ -105,7 +105,7 @@ extension QuorumSimulation {
         guard (now / 500_000) % 6 == 0 else { return }
         for (host, server) in servers.enumerated() {
             guard case .leading(let epoch) = server.role else { continue }
-            if servers.contains(where: { $0.disk.acceptedEpoch > epoch }) {
+            if insiders.contains(where: { $0.disk.acceptedEpoch > epoch }) {
                 count("relieved")
                 crash(host)
             }
@@ -119,8 +119,9 @@ extension QuorumSimulation {
     var isSettled: Bool {
         guard isCalm else { return false }
         var leaders = 0
-        for server in servers {
-            guard server.isServing, server.tree == servers[0].tree else { return false }
+        let insiders = insiders
+        for server in insiders {
+            guard server.isServing, server.tree == insiders[0].tree else { return false }
             if case .leading = server.role { leaders += 1 }
             guard let status = server.peer?.status, status.lastLogged == status.lastCommitted
             else { return false }
@@ -130,7 +131,7 @@ extension QuorumSimulation {
 
     /// Checks that every server has all acknowledged operations exactly once.
     func checkEnd() {
-        for server in servers {
+        for server in insiders {
             let operations = server.tree.entries.compactMap(\.operation)
             let distinct = Set(operations)
             if distinct.count != operations.count {

@@ -51,15 +51,17 @@ extension QuorumSimulation {
     ///
     /// All servers must have taken part in an epoch before. Otherwise two servers without data
     /// could start a new ensemble while the others are away. Servers without data cannot detect
-    /// this case.
+    /// this case. After a recovery, only an outsider loses its disk, and then joins as a new server.
     private func wipeOnce(_ host: Int) {
         guard !isCalm, counts["wipe"] == nil, random.chance(1, in: 8),
-            servers.allSatisfy({ $0.disk.currentEpoch > .zero })
+            servers.allSatisfy({ $0.disk.currentEpoch > .zero }),
+            !options.isRecovered || servers[host].isOutsider
         else { return }
         trace { "\(servers[host].member.id) loses its disk" }
         count("wipe")
         servers[host].lostDisk = servers[host].disk
         servers[host].disk.wipe()
+        servers[host].isOutsider = false
     }
 
     /// Passes a network event to a host.
@@ -151,6 +153,7 @@ extension QuorumSimulation {
 
     private func perform(_ effect: QuorumEffect, _ host: Int) {
         trace { "\(servers[host].member.id)   \(short(effect))" }
+        checkOutsider(effect, host)
         switch effect {
         case .electionDial(let link, let server, _):
             dial(host, link, to: server, port: QuorumSimulation.electionPort)

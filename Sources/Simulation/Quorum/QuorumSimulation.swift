@@ -32,6 +32,8 @@ package final class QuorumSimulation {
         package var limits = RunLimits()
         /// Whether first leaders take their epochs from clocks that differ, as after a restore.
         package var isRestored = false
+        /// Whether some servers have recovered data, and the others the data from before.
+        package var isRecovered = false
         /// Whether to print every step.
         package var isTraced = false
 
@@ -59,6 +61,8 @@ package final class QuorumSimulation {
     /// Repeats old election messages on new connections.
     var echo: ElectionEcho
     var isCalm = false
+    /// Whether the ensemble must work at the end of the run.
+    var mustSettle = true
     var lastOperation: UInt64 = 0
     /// The operations whose clients have received a reply.
     var acknowledged: Set<UInt64> = []
@@ -107,6 +111,7 @@ package final class QuorumSimulation {
             }
         }
         self.random = random
+        if options.isRecovered { divideByRecovery() }
     }
 
     /// Executes the run; returns nil if it was successful, otherwise the first failure.
@@ -123,8 +128,8 @@ package final class QuorumSimulation {
             run(until: min(end, now + 500_000))
             relieve()
         }
-        if failure == nil, !isSettled { fail("not settled after healing: \(summary)") }
-        if failure == nil { checkEnd() }
+        if failure == nil, !isSettled, mustSettle { fail("not settled after healing: \(summary)") }
+        if failure == nil, isSettled { checkEnd() }
         counts["echoed"] = echo.count
         return failure
     }

@@ -7,6 +7,8 @@ final class SimulatedPeer {
     var disk: ToyDisk
     /// The lost disk before the current one, in its last state.
     var lostDisk: ToyDisk?
+    /// Whether a recovery separates the data of this server from that of the majority.
+    var isOutsider = false
     /// nil while the server is down.
     var peer: QuorumPeer?
     private(set) var tree = ToyTree()
