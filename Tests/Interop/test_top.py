@@ -107,6 +107,9 @@ def name_the_culprit(aviary: Aviary, overload: Culprit, servers: int, seed: int)
     culprit = rng.randrange(CLIENTS)
     for path in ("/config", "/value", "/many"):
         create(clients[0], path)
+    # The clients are at different servers, and each of them must find these znodes.
+    for client in clients:
+        assert client.call(zkwire.SYNC, Out().string("/").bytes()).err == 0
     if overload is lists:
         for _ in range(5):
             body = Out()
