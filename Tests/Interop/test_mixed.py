@@ -212,6 +212,8 @@ def test_a_snapshot_of_many_slices_synchronizes_a_server_while_a_client_writes(m
     ensemble = make_ensemble(["aviary", lagging, "aviary"], config={"snapshotSizeFactor": "-1"}).start_led_by(3)
     ensemble[2].stop()
     write(ensemble[3], "/large", 40, size=300_000)
+    # While the leader has its whole history in memory, which ends at 500 transactions, it would send Apache a difference.
+    write(ensemble[3], "/small", 500)
     for path in (ensemble[2].data / "version-2").iterdir():
         path.unlink()
     snapshots = ensemble[3].log.count("Sending snapshot")
