@@ -77,7 +77,7 @@ package struct CacheMachine: RecipeMachine {
     ) {
         switch event {
         case .started: send(.start, &context)
-        case .replied(.start, _, _): track(top, &context)
+        case .replied(.start, .done, _): track(top, &context)
         case .deadline, .fired(.start): break
         case .commanded(.stop): context.finish()
         case .sessionEnded(let end): context.report(.ended(.session(end)))
@@ -89,7 +89,7 @@ package struct CacheMachine: RecipeMachine {
             reading.remove(purpose)
             if let next = queued.popLast() { send(next, &context) }
             received(reply, to: purpose, &context)
-            if reading.isEmpty || Mutant.copyReportedEarly.isOn, isNews {
+            if reading.isEmpty || Mutant.copyReportedEarly.isOn, isNews, !context.isFinished {
                 isNews = false
                 context.report(.settled(znodes))
             }
@@ -144,7 +144,7 @@ package struct CacheMachine: RecipeMachine {
             forget(top)
             read(.appearance, &context)
         case (.data(let path), .failed(.noNode)): forget(path)
-        case (.data(top), .failed(let code)):
+        case (.start, .failed(let code)), (.data(top), .failed(let code)):
             context.report(.ended(.refused(code, top)))
             context.finish()
         case (.appearance, .existence(.some)): track(top, &context)

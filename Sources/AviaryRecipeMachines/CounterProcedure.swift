@@ -78,12 +78,12 @@ package struct CounterProcedure: Procedure {
             return change(number) { .setData(path, data: $0, version: stat.version) }
         case .failed(.noNode):
             return change(0) { .create(path, data: $0, acl: acl, .persistent) }
-        case .failed(let code): return .fail(code, path)
+        case .failed(let code): return refuse(code)
         default: return .ask(.getData(path, watch: false))
         }
     }
 
-    /// Fails because of the stored value, unless a server that lags behind may have shown an old one.
+    /// Fails because of a read, unless a server that lags behind may have shown an old state.
     private mutating func refuse(_ code: ErrorCode) -> ProcedureStep<Int64> {
         if isCaughtUp { return .fail(code, path) }
         isCaughtUp = true

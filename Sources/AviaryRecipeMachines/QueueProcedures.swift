@@ -49,7 +49,7 @@ package struct TakeProcedure: Procedure {
     private var isWatching = false
     /// Whether the server has caught up with the leader since the beginning.
     ///
-    /// Until then a queue that looks empty may have an item.
+    /// A server that lags behind may not know the first item yet.
     private var isCaughtUp = false
 
     package init(folder: Path, prefix: ByteString, acl: [ACL]) {
@@ -75,10 +75,10 @@ package struct TakeProcedure: Procedure {
             if !items.isEmpty { return tryNext() }
             if isWatching { return .wait }
             isWatching = true
-            if isCaughtUp { return .ask(.children(folder, watch: true)) }
+            return .ask(.children(folder, watch: true))
+        case nil where !isCaughtUp:
             isCaughtUp = true
             return .ask(.catchUp(folder))
-        case .done: return .ask(.children(folder, watch: true))
         case .data(let data, let stat):
             guard let name = items.popLast() else { return tryNext() }
             let path = folder.appending(name)

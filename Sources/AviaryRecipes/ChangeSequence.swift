@@ -4,10 +4,10 @@ import AviaryRecords
 
 /// The newest state of a part of the tree, again after each change.
 ///
-/// The first state has all changes that were complete when the iteration began, and no state is older
-/// than the one before. A slow reader misses states between the first and the newest one. The sequence
-/// throws when the session ends, or when the client may not read the znode. Each iteration reads the
-/// znodes itself.
+/// The first state has all changes that were complete when the iteration began, unless the server is
+/// read-only. No state is older than the one before. A slow reader misses states between the first and
+/// the newest one. The sequence throws when the session ends, or when the client may not read the
+/// znode. Each iteration reads the znodes itself.
 public struct ChangeSequence<Element: Sendable>: AsyncSequence, Sendable {
     private let client: ZooKeeperClient
     private let top: Path

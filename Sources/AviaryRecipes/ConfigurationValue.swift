@@ -22,7 +22,8 @@ public struct ConfigurationValue: Sendable {
 
     /// Reads the value; nil if the znode does not exist.
     ///
-    /// The value includes each change that any client has completed before this call.
+    /// The value includes each change that any client has completed before this call, unless the
+    /// server is read-only.
     public func current() async throws(RecipeError) -> CachedZnode? {
         do throws(ZooKeeperError) {
             try await client.catchUp(path)

@@ -59,8 +59,9 @@ public struct SharedCounter: Sendable {
 
     /// Returns the value; a missing counter has the value zero.
     ///
-    /// The value includes each addition that any client has completed before this call. Throws
-    /// `refused(.marshallingError)` if the znode contains no number of the format.
+    /// The value includes each addition that any client has completed before this call, unless the
+    /// server is read-only. Throws `refused(.marshallingError)` if the znode contains no number of the
+    /// format.
     public func value() async throws(RecipeError) -> Int64 {
         let data: [UInt8]
         do throws(ZooKeeperError) {

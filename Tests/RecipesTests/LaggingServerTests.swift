@@ -15,37 +15,39 @@ private func start<Steps: Procedure>(
 }
 
 @Test func `a queue counts as empty only after the server has caught up`() {
-    func take(after names: RecipeReply) -> [String] {
-        var taking = start(TakeProcedure(folder: "/a", prefix: "qn-", acl: ACL.open), limit: 0)
-        taking.reply("list", .names())
-        taking.reply("catch up", .done)
-        #expect(taking.take() == ["list /a", "catch up /a", "list /a watch"])
-        taking.reply("list", names)
-        taking.tell(.deadline)
-        return taking.take()
-    }
-    #expect(take(after: .names("qn-1")) == ["get /a/qn-1"])
-    #expect(take(after: .names()).first == "ended(AviaryRecipeMachines.RecipeEnd.timedOut)")
+    var taking = start(TakeProcedure(folder: "/a", prefix: "qn-", acl: ACL.open), limit: 0)
+    taking.reply("catch up", .done)
+    taking.reply("list", .names())
+    taking.reply("list", .names())
+    #expect(taking.take() == ["catch up /a", "list /a", "list /a watch"])
+    taking.tell(.deadline)
+    #expect(taking.take().first == "ended(AviaryRecipeMachines.RecipeEnd.timedOut)")
 }
 
-@Test func `a client that finds an item takes it without catching up`() {
-    var taking = start(TakeProcedure(folder: "/a", prefix: "qn-", acl: ACL.open))
-    taking.reply("list", .names("qn-1"))
-    #expect(taking.take() == ["list /a", "get /a/qn-1"])
-}
-
-@Test(arguments: ["no number", "9223372036854775807"])
-func `a counter refuses a value only after the server has caught up`(old: String) {
-    func add(to new: String) -> String {
+@Test(arguments: [
+    RecipeReply.failed(.noAuth), .data(Array("no number".utf8), .created(1)),
+    .data(Array("\(Int64.max)".utf8), .created(1)),
+])
+func `a counter refuses an addition only after the server has caught up`(old: RecipeReply) {
+    func add(to new: RecipeReply) -> String {
         var adding = start(CounterProcedure(path: "/a", format: .digits, amount: 1, acl: ACL.open))
-        adding.reply("get", .data(Array(old.utf8), .created(1)))
+        adding.reply("get", old)
         adding.reply("catch up", .done)
         #expect(adding.take() == ["get /a", "catch up /a", "get /a"])
-        adding.reply("get", .data(Array(new.utf8), .created(1, version: 1)))
+        adding.reply("get", new)
         return adding.take().first ?? ""
     }
-    #expect(add(to: "1").hasPrefix("commit set /a [50] 1"))
+    #expect(add(to: .data([49], .created(1, version: 1))).hasPrefix("commit set /a [50] 1"))
     #expect(add(to: old).contains("refused"))
+}
+
+@Test func `a cache ends if its server refuses to catch up`() {
+    var cache = Conversation(CacheMachine(top: "/t", depthMax: 0))
+    cache.tell(.started)
+    #expect(cache.take() == ["catch up /t"])
+    cache.reply("catch up", .failed(.throttledOp))
+    let lines = cache.take()
+    #expect(lines.count == 2 && lines[0].contains("refused") && lines[1] == "finished")
 }
 
 @Test func `a cache reads from a read-only server, which cannot catch up`() {
