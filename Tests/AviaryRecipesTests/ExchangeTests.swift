@@ -90,11 +90,8 @@ private actor Partner {
         case "changes":
             for try await first in value.changes { return first?.text ?? "none" }
             return "cancelled"
-        case "holder":
-            return try await DistributedLock(client, path).contenders().first?.identity ?? "none"
         default:
-            let queue = DistributedQueue(client, path, names: .kazoo)
-            return String(decoding: try await queue.take(within: .zero), as: UTF8.self)
+            return try await DistributedLock(client, path).contenders().first?.identity ?? "none"
         }
     }
 

@@ -1,5 +1,6 @@
 """Each recipe of AviaryRecipes works together with those of Curator and kazoo that the table in SWIFT.md names, in both directions."""
 import contextlib
+import subprocess
 
 import pytest
 
@@ -121,25 +122,47 @@ FACTS = [
 ]
 
 
-def test_recipes_see_completed_changes_at_a_server_that_lags(make_ensemble, kazoo, build):  # noqa: F811
-    """The observer learns each change a fifth of a second after its writer."""
+@pytest.fixture
+def laggard(make_ensemble, kazoo):
+    """A client of the leader, and the address of an observer that learns each change a fifth of a second later.
+
+    Sessions are local, so that not even their creation lets the observer catch up.
+    """
     port = places.free_port()
-    ensemble = make_ensemble(3, config={"observerMasterPort": port}, observers=[3])
-    with contextlib.ExitStack() as stack:
-        delay = stack.enter_context(contextlib.closing(Delay(port, 0.2)))
+    config = {"observerMasterPort": port, "localSessionsEnabled": "true", "localSessionsUpgradingEnabled": "true"}
+    ensemble = make_ensemble(3, config=config, observers=[3])
+    with contextlib.closing(Delay(port, 0.2)) as delay:
         ensemble[3].config["observerMasterPort"] = delay.port
         ensemble[3].write_files()
-        writer = kazoo(ensemble.start_led_by(2)[2].address)
-        writer.create("/queue")
-        swift = partners.aviary(build, ensemble[3].address)
-        stack.callback(swift.end)
+        yield kazoo(ensemble.start_led_by(2)[2].address), ensemble[3].address
+
+
+def test_recipes_see_completed_changes_at_a_server_that_lags(laggard, build):  # noqa: F811
+    writer, address = laggard
+    writer.Queue("/queue").put(b"usual")
+    swift = partners.aviary(build, address)
+    try:
         assert swift.ask("look", "/value", "value") == "none"
-        found = []
-        facts = [*FACTS, ("/queue/entry-100-0000000001", b"item", ("look", "/queue", "queue"), "item")]
-        for path, data, task, _ in facts:
+        for path, data, task, result in FACTS:
             writer.create(path, data, makepath=True)
-            found.append(swift.ask(*task))
-        assert found == [fact[-1] for fact in facts]
+            assert swift.ask(*task) == result
+        writer.Queue("/queue").put(b"urgent", priority=10)
+        assert swift.ask("get", "/queue", "kazoo") == "urgent"
+    finally:
+        swift.end()
+
+
+def test_verbs_see_completed_changes_at_a_server_that_lags(laggard):
+    def output(*words):
+        ran = subprocess.run([places.aviary_binary(), *words], text=True, capture_output=True, timeout=60)
+        assert ran.returncode == 0, ran.stderr
+        return ran.stdout
+
+    writer, address = laggard
+    writer.create("/app", b"old")
+    assert output("lock", "job", "-server", f"{address}/app", "--", "echo", "held") == "held\n"
+    writer.set("/app", b"new")
+    assert output("watch", "/app", "--now", "--once", "-server", address, "--", "cat") == "new"
 
 
 def test_recipes_read_from_a_server_without_a_quorum(make_ensemble, kazoo, build):  # noqa: F811

@@ -117,8 +117,14 @@ struct ClientOptions: ParsableArguments {
         of addresses: ConnectString, _ client: ZooKeeperClient
     ) async -> Complaint? {
         guard addresses.chroot != .none else { return nil }
-        // Any other answer than this one does not matter here.
-        do { guard try await client.exists(.root) == nil else { return nil } } catch { return nil }
+        do {
+            // A server that lags behind may not know the znode yet.
+            try await client.sync(.root)
+            guard try await client.exists(.root) == nil else { return nil }
+        } catch {
+            // The next request reports the error.
+            return nil
+        }
         let path = addresses.chroot.absolute(.root)
         var servers = addresses
         servers.chroot = .none

@@ -44,6 +44,8 @@ struct ZnodeWatch {
         while true {
             guard let (client, addresses) = try await connect(isPatient: !isFirst) else { return }
             do {
+                // Unlike other sessions, a local one begins at a server that may lag behind.
+                try await client.sync(path)
                 try await client.addWatch(path, mode: isRecursive ? .recursive : .persistent)
                 if isFirst {
                     if !includesPresent {
