@@ -231,13 +231,18 @@ def test_an_ensemble_is_recovered_from_the_host_that_is_left(machines, launcher,
     assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"all the while"
 
 
-def test_a_second_recovery_leaves_no_folder_on_a_host_that_gets_another_server(machines, launcher, kazoo, tmp_path):
+def lose_the_majority(machines, launcher, kazoo, tmp_path):
+    """Writes /kept to three servers, stops them, and removes the data of servers 2 and 3."""
     launcher("up", write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3)), "--detach")
     kazoo(f"{machines.address(1)}:2181").create("/kept", b"all the while")
     launcher("wait", "--for", "synced")
     launcher("down")
     for number in (2, 3):
         shutil.rmtree(machines.state(number) / "orders" / str(number) / "data")
+
+
+def test_a_second_recovery_leaves_no_folder_on_a_host_that_gets_another_server(machines, launcher, kazoo, tmp_path):
+    lose_the_majority(machines, launcher, kazoo, tmp_path)
     # Host 3 is to get server 5, which cannot get its data.
     (machines.state(3) / "orders/5/data/identity/full").mkdir(parents=True)
     launcher("recover", "--lost", "2,3", "--accept-loss", code=1)
@@ -255,12 +260,7 @@ def test_a_second_recovery_leaves_no_folder_on_a_host_that_gets_another_server(m
 
 
 def test_a_second_recovery_puts_aside_the_folder_of_an_id_that_goes_to_another_host(machines, launcher, kazoo, tmp_path):
-    launcher("up", write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3)), "--detach")
-    kazoo(f"{machines.address(1)}:2181").create("/kept", b"all the while")
-    launcher("wait", "--for", "synced")
-    launcher("down")
-    for number in (2, 3):
-        shutil.rmtree(machines.state(number) / "orders" / str(number) / "data")
+    lose_the_majority(machines, launcher, kazoo, tmp_path)
     # While host 2 is away, host 3 is to get server 4, which cannot get its data.
     (machines.state(3) / "orders/4/data/identity/full").mkdir(parents=True)
     machines.cut(2)
