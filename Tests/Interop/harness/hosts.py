@@ -74,10 +74,19 @@ class Hosts:
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", home / "hostkey")
         pathlib.Path("/run/sshd").mkdir(exist_ok=True)
         (home / "authorized_keys").write_text((self.folder / "key.pub").read_text())
-        (home / "sshd_config").write_text(
-            f"ListenAddress {address}:22\nHostKey {home}/hostkey\nAuthorizedKeysFile {home}/authorized_keys\nUsePAM no\n"
-            f"PidFile {home}/sshd.pid\nStrictModes no\nPermitRootLogin yes\nPasswordAuthentication no\nUseDNS no\n")
+        (home / "login").mkdir()
+        self.configure(number, {})
         self.start(number)
+
+    def configure(self, number, variables):
+        """Writes the settings of the host's sshd. `variables` are added to the environment of each login."""
+        home = self.folder / f"host{number}"
+        # With the home of this machine's root, each login would run its ~/.bashrc, which can take any time and do anything.
+        environment = " ".join(f"{key}={value}" for key, value in {"HOME": home / "login", **variables}.items())
+        (home / "sshd_config").write_text(
+            f"ListenAddress {self.address(number)}:22\nHostKey {home}/hostkey\nAuthorizedKeysFile {home}/authorized_keys\nUsePAM no\n"
+            f"PidFile {home}/sshd.pid\nStrictModes no\nPermitRootLogin yes\nPasswordAuthentication no\nUseDNS no\n"
+            f"PermitUserRC no\nSetEnv {environment}\n")
 
     def restart_with(self, number, *commands):
         """Kills all processes of the host, runs `commands` there, and starts its sshd again."""
@@ -99,11 +108,7 @@ class Hosts:
 
     def set_environment(self, number, variables):
         """Sets the environment of everything that ssh starts on the host from now on."""
-        path = self.folder / f"host{number}" / "sshd_config"
-        lines = [line for line in path.read_text().splitlines() if not line.startswith("SetEnv")]
-        if variables:
-            lines.append("SetEnv " + " ".join(f"{key}={value}" for key, value in variables.items()))
-        path.write_text("\n".join(lines) + "\n")
+        self.configure(number, variables)
         self.restart_with(number)
 
     def state(self, number):
