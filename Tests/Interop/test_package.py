@@ -161,7 +161,8 @@ def build(folder, *words):
     """Runs a command in a clone, with nothing prepared."""
     # With this variable, Package.swift has flags for tests.
     environment = {key: value for key, value in os.environ.items() if key != "AVIARY_TEST_BUILD"}
-    done = subprocess.run(words, cwd=folder, env=environment, text=True, stdin=subprocess.DEVNULL, capture_output=True)
+    # The tests with servers get the processor first.
+    done = subprocess.run(["nice", *words], cwd=folder, env=environment, text=True, stdin=subprocess.DEVNULL, capture_output=True)
     assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]
 
 

@@ -110,7 +110,7 @@ def test_an_application_outside_the_checkout_builds_and_runs(make_server):
     # With this variable, Package.swift has flags that SwiftPM accepts only in the package that it builds.
     environment = {key: value for key, value in os.environ.items() if key != "AVIARY_TEST_BUILD"}
     for words in (["package", "update", "aviary"], ["build", "-Xcc", "-g0", "-Xswiftc", "-gnone"]):
-        done = subprocess.run(["swift", *words], cwd=application, env=environment, text=True, capture_output=True)
+        done = subprocess.run(["nice", "swift", *words], cwd=application, env=environment, text=True, capture_output=True)
         assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]
     server = make_server().start().wait_serving()
     done = subprocess.run([application / ".build/debug/Application", f"127.0.0.1:{server.client_port}"], text=True, capture_output=True)
