@@ -16,6 +16,7 @@ if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
 from harness import clients, logs, places  # noqa: E402
+from harness.budget import budget  # noqa: E402
 from harness.ensemble import Ensemble  # noqa: E402
 from harness.server import Server  # noqa: E402
 
@@ -74,16 +75,8 @@ def pytest_collection_modifyitems(config, items):
 def pytest_runtest_protocol(item):
     """Limits the time of every test with its fixtures. So a test that hangs fails, and the report names it."""
     marker = item.get_closest_marker("budget")
-    seconds = marker.args[0] if marker else 90
-
-    def late(*_):
-        raise TimeoutError(f"over its budget of {seconds} s")
-    signal.signal(signal.SIGALRM, late)
-    signal.alarm(seconds)
-    try:
+    with budget(marker.args[0] if marker else 90):
         yield
-    finally:
-        signal.alarm(0)
 
 
 @pytest.hookimpl(hookwrapper=True)
