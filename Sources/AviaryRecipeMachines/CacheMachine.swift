@@ -144,16 +144,26 @@ package struct CacheMachine: RecipeMachine {
             forget(top)
             read(.appearance, &context)
         case (.data(let path), .failed(.noNode)): forget(path)
-        case (.start, .failed(let code)), (.data(top), .failed(let code)):
-            context.report(.ended(.refused(code, top)))
-            context.finish()
+        case (.children, .failed(.noNode)): break
+        // A znode that this client may not read stays unknown.
+        case (.data(let path), .failed(.noAuth)) where path != top: break
+        case (.children(let path), .failed(.noAuth)) where path != top: break
+        // After any other refusal the copy would lack something, and no watch would mend that.
+        case (.data(let path), .failed(let code)), (.children(let path), .failed(let code)):
+            end(.refused(code, path), &context)
+        case (_, .failed(let code)): end(.refused(code, top), &context)
         case (.appearance, .existence(.some)): track(top, &context)
         case (.children(let path), .children(let names, _)):
             guard let before = tracked[path] else { return }
             for name in before.subtracting(names).sorted() { forget(path.appending(name)) }
             tracked[path] = Set(names)
             for name in names.sorted() { track(path.appending(name), &context) }
-        default: break  // A znode that this client may not read stays unknown.
+        default: break
         }
+    }
+
+    private func end(_ reason: RecipeEnd, _ context: inout Context) {
+        context.report(.ended(reason))
+        context.finish()
     }
 }

@@ -15,7 +15,7 @@ extension ContenderMachine {
 
     mutating func watchOwn(_ context: inout Context) {
         guard let own else { return }
-        context.ask(.exists(own, watch: true), for: .watchOwn)
+        context.insist(on: .exists(own, watch: true), for: .watchOwn)
     }
 
     mutating func prove(_ context: inout Context) {
@@ -27,7 +27,7 @@ extension ContenderMachine {
     mutating func remove(_ context: inout Context) {
         guard !isJoining else { return }
         if let own {
-            context.ask(.delete(own), for: .remove(own), isRepeatable: true)
+            context.insist(on: .delete(own), for: .remove(own))
         } else if !isInDoubt || Mutant.lostZnodeForgotten.isOn {
             finish(isConfirmed: true, &context)
         }
@@ -47,7 +47,7 @@ extension ContenderMachine {
         case .makeFolder(let path): madeFolder(reply, path, &context)
         case .settle:
             if case .done = reply { trust = trusted(sentAt, context) }
-            context.ask(.children(settings.folder, watch: false), for: .search)
+            context.insist(on: .children(settings.folder, watch: false), for: .search)
         case .search: searched(reply, &context)
         case .identify(let path): identified(reply, path, &context)
         case .list: listed(reply, &context)
@@ -86,7 +86,7 @@ extension ContenderMachine {
         case .failed(.connectionLoss):
             // The server may have created the znode. It must not stay behind unknown.
             isInDoubt = true
-            context.ask(.sync(settings.folder), for: .settle)
+            context.insist(on: .sync(settings.folder), for: .settle)
         case .failed(.noNode):
             if isLeaving { return remove(&context) }
             makeFolder(settings.folder, &context)
@@ -138,7 +138,7 @@ extension ContenderMachine {
 
     private func sweep(_ name: ContenderName, _ context: inout Context) {
         let path = settings.folder.appending(name.name)
-        context.ask(.delete(path), for: .sweep, isRepeatable: true)
+        context.insist(on: .delete(path), for: .sweep)
     }
 
     private mutating func identified(

@@ -36,6 +36,10 @@ package struct PresenceMachine: RecipeMachine {
     private var placing: PlaceProcedure
     private var isPresent = false
     private var isLeaving = false
+    /// The report after the removal of the znode.
+    private var lastReport = Report.left
+    /// The data of the update without a reply; there is only one, so that none overtakes another.
+    private var updating: [UInt8]?
 
     /// Creates the presence at `path`, which has not begun.
     package init(path: Path, data: [UInt8], acl: [ACL]) {
@@ -54,16 +58,12 @@ package struct PresenceMachine: RecipeMachine {
         case .started: place(&context)
         case .deadline: break
         case .sessionEnded(let end):
-            context.report(isLeaving ? .left : .ended(.session(end)))
+            context.report(isLeaving ? lastReport : .ended(.session(end)))
         case .fired: identify(&context)
-        case .commanded(.leave):
-            guard !isLeaving else { return }
-            isLeaving = true
-            // A creation without a reply can have happened, and the next server may not know it yet.
-            context.ask(.sync(path), for: .settle)
+        case .commanded(.leave): withdraw(&context)
         case .commanded(.update(let data)):
             self.data = data
-            if isPresent { update(&context) }
+            update(&context)
         case .replied(let purpose, let reply, _):
             received(reply, to: purpose, &context)
         }
@@ -84,9 +84,18 @@ package struct PresenceMachine: RecipeMachine {
         }
     }
 
-    private func end(_ reason: RecipeEnd, _ context: inout Context) {
-        context.report(.ended(reason))
-        context.finish()
+    /// Ends the presence after a refusal; its znode must not stay behind without an owner.
+    private mutating func end(_ reason: RecipeEnd, _ context: inout Context) {
+        lastReport = .ended(reason)
+        withdraw(&context)
+    }
+
+    /// Begins to remove the znode, if this session has created it.
+    private mutating func withdraw(_ context: inout Context) {
+        guard !isLeaving else { return }
+        isLeaving = true
+        // A creation without a reply can have happened, and the next server may not know it yet.
+        context.insist(on: .sync(path), for: .settle)
     }
 
     private func identify(_ context: inout Context) {
@@ -95,16 +104,18 @@ package struct PresenceMachine: RecipeMachine {
 
     /// Another member can have the same name, and its znode must stay.
     private func checkOwner(_ context: inout Context) {
-        context.ask(.exists(path, watch: false), for: .checkOwner)
+        context.insist(on: .exists(path, watch: false), for: .checkOwner)
     }
 
     private func leave(_ context: inout Context) {
-        context.report(.left)
+        context.report(lastReport)
         context.finish()
     }
 
-    private func update(_ context: inout Context) {
-        context.ask(.setData(path, data: data, version: -1), for: .update, isRepeatable: true)
+    private mutating func update(_ context: inout Context) {
+        guard updating == nil, isPresent, !isLeaving else { return }
+        updating = data
+        context.insist(on: .setData(path, data: data, version: -1), for: .update)
     }
 
     private mutating func received(
@@ -112,13 +123,14 @@ package struct PresenceMachine: RecipeMachine {
     ) {
         switch purpose {
         case .place: goOn(reply, &context)
-        case .update: break
+        case .update:
+            if updating.take() != data { update(&context) }
         case .settle: checkOwner(&context)
         case .checkOwner:
             guard case .existence(let stat?) = reply,
                 stat.ephemeralOwner == context.session.rawValue
             else { return leave(&context) }
-            context.ask(.delete(path, version: stat.version), for: .remove, isRepeatable: true)
+            context.insist(on: .delete(path, version: stat.version), for: .remove)
         case .remove:
             // Another client has replaced the data since the last look.
             reply == .failed(.badVersion) ? checkOwner(&context) : leave(&context)

@@ -116,7 +116,7 @@ package struct ProcedureMachine<Steps: Procedure>: RecipeMachine {
 
     private mutating func tidy(_ request: RecipeRequest, _ context: inout Context) {
         tidyCount += 1
-        context.ask(request, for: .tidy, isRepeatable: true)
+        context.insist(on: request, for: .tidy)
     }
 
     private func finishIfTidy(_ context: inout Context) {
@@ -135,14 +135,14 @@ package struct ProcedureMachine<Steps: Procedure>: RecipeMachine {
         switch purpose {
         case .step: proceed(reply, &context)
         case .commit: committed(reply, &context)
-        case .settle: context.ask(.exists(receipt, watch: false), for: .verify)
+        case .settle:
+            guard reply == .done else { return stayUncertain(&context) }
+            context.insist(on: .exists(receipt, watch: false), for: .verify)
         case .verify:
-            if case .existence(.some) = reply {
-                committed(.committed([]), &context)
-            } else if isOver {
-                settle(reply, &context)
-            } else {
-                commit(&context)
+            switch reply {
+            case .existence(.some): committed(.committed([]), &context)
+            case .existence(nil): isOver ? settle(reply, &context) : commit(&context)
+            default: stayUncertain(&context)
             }
         case .makeFolder(let path): madeFolder(reply, path, &context)
         case .tidy:
@@ -156,13 +156,20 @@ package struct ProcedureMachine<Steps: Procedure>: RecipeMachine {
         case .committed(let paths):
             tidy(.delete(receipt), &context)
             settle(.committed(paths.dropLast()), &context)
-        case .failed(.connectionLoss): context.ask(.sync(folder), for: .settle)
+        case .failed(.connectionLoss): context.insist(on: .sync(folder), for: .settle)
         case .failed(.noNode) where mayMakeFolder && !isOver:
             // Either the folder of the receipts is missing, or a znode of the procedure.
             mayMakeFolder = false
             makeFolder(folder, &context)
         default: settle(reply, &context)
         }
+    }
+
+    /// Ends the procedure because the server refuses to say whether the transaction has happened.
+    private mutating func stayUncertain(_ context: inout Context) {
+        giveUp(.uncertain, &context)
+        changes = nil
+        tidy(.delete(receipt), &context)
     }
 
     /// Gives the procedure the result of its transaction.

@@ -37,7 +37,7 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
     private struct Asked {
         var purpose: Machine.Purpose
         var request: RecipeRequest
-        var isRepeatable: Bool
+        var repetition: Repetition
         /// When the request was sent; nil while it waits for a server.
         var sentAt: Int64?
         /// Whether the watch has fired before the reply was here.
@@ -53,8 +53,13 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
     /// The requests whose watches have not fired.
     private var watches: [UInt64: Machine.Purpose] = [:]
     private var lastNumber: UInt64 = 0
+    /// When the host repeats the requests that were refused for overload.
+    private var repeatAt: Int64?
     /// Whether the recipe has ended.
     package private(set) var isFinished = false
+
+    /// The pause after a refusal for overload, in milliseconds.
+    private static var overloadPause: Int64 { 100 }
 
     /// Creates the host of a recipe whose session asks for this timeout.
     package init(_ machine: Machine, timeout: Int64) {
@@ -63,7 +68,11 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
     }
 
     /// The time at which the driver must deliver `.deadline`; nil if the recipe waits for nothing.
-    package var nextDeadline: Int64? { isFinished ? nil : machine.nextDeadline }
+    package var nextDeadline: Int64? {
+        guard !isFinished else { return nil }
+        guard let repeatAt else { return machine.nextDeadline }
+        return min(repeatAt, machine.nextDeadline ?? .max)
+    }
 
     /// Handles an event.
     package mutating func handle(_ event: Event, now: Int64) -> [Effect] {
@@ -81,6 +90,10 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
         case .deadline:
             if let deadline = machine.nextDeadline, deadline <= now {
                 step(.deadline, now, &effects)
+            }
+            if let time = repeatAt, time <= now {
+                repeatAt = nil
+                sendWaiting(now, &effects)
             }
         case .session(let condition): enter(condition, now, &effects)
         case .replied(let number, let reply): received(reply, number, now, &effects)
@@ -125,9 +138,12 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
             }
             requests[number]?.sentAt = nil
             return sendWaiting(now, &effects)
-        case .failed(.connectionLoss) where asked.isRepeatable:
+        case .failed(.connectionLoss) where asked.repetition != .never:
             requests[number]?.sentAt = nil
             return sendWaiting(now, &effects)
+        case .failed(.throttledOp) where asked.repetition == .afterLossAndOverload:
+            requests[number]?.sentAt = nil
+            repeatAt = repeatAt ?? now + Self.overloadPause
         default:
             requests[number] = nil
             if asked.request.isWatchLeft(after: reply) { watches[number] = asked.purpose }
@@ -161,10 +177,9 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
         var context = RecipeContext<Machine.Purpose, Machine.Report>(
             now: now, sessionTimeout: timeout, session: session)
         machine.handle(event, &context)
-        for (purpose, request, isRepeatable) in context.asked {
+        for (purpose, request, repetition) in context.asked {
             lastNumber += 1
-            requests[lastNumber] = Asked(
-                purpose: purpose, request: request, isRepeatable: isRepeatable)
+            requests[lastNumber] = Asked(purpose: purpose, request: request, repetition: repetition)
             send(lastNumber, now, &effects)
         }
         effects += context.reports.map { .report($0) }

@@ -48,6 +48,15 @@ public enum SessionEnd: Equatable, Sendable {
     case authFailed
 }
 
+/// When the host sends a request again.
+enum Repetition {
+    case never
+    /// After the loss of the connection.
+    case afterLoss
+    /// Also after the reply `throttledOp`.
+    case afterLossAndOverload
+}
+
 /// What a machine knows while it handles an event, and what it wants to happen.
 package struct RecipeContext<Purpose: Hashable & Sendable, Report: Sendable> {
     /// The time in milliseconds, by a clock that also counts while the machine sleeps.
@@ -56,7 +65,7 @@ package struct RecipeContext<Purpose: Hashable & Sendable, Report: Sendable> {
     package let sessionTimeout: Int64
     /// The id of the session; `.none` before a server has granted one.
     package let session: SessionID
-    private(set) var asked: [(Purpose, RecipeRequest, isRepeatable: Bool)] = []
+    private(set) var asked: [(Purpose, RecipeRequest, Repetition)] = []
     private(set) var reports: [Report] = []
     private(set) var isFinished = false
 
@@ -74,7 +83,15 @@ package struct RecipeContext<Purpose: Hashable & Sendable, Report: Sendable> {
     package mutating func ask(
         _ request: RecipeRequest, for purpose: Purpose, isRepeatable: Bool = false
     ) {
-        asked.append((purpose, request, isRepeatable || request.isRead))
+        asked.append((purpose, request, isRepeatable || request.isRead ? .afterLoss : .never))
+    }
+
+    /// Sends a repeatable request that the recipe cannot do without, such as one that cleans up.
+    ///
+    /// If the client or the server is overloaded and refuses it, it is sent again after a pause. Later
+    /// requests can overtake it.
+    package mutating func insist(on request: RecipeRequest, for purpose: Purpose) {
+        asked.append((purpose, request, .afterLossAndOverload))
     }
 
     /// Tells the caller.
