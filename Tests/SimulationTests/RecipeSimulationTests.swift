@@ -17,7 +17,7 @@ func `a resource refuses the old tokens of paused holders`() {
     }
     for name in [
         "guest got a lock", "guest lost a lock", "guest session expired", "guest passed the gate",
-        "guest replaced the value", "guest copied the settings",
+        "guest replaced the value", "guest copied the settings", "guest was throttled",
     ] {
         #expect(counts[name, default: 0] > 0, "\(name)")
     }

@@ -35,6 +35,7 @@ extension Guest {
             guard random.chance(1, in: hasGatekeeper ? 2 : 6) else { return false }
             passGate()
         } else if hasGatekeeper, number == 0, !ensemble.isCalm {
+            makeLaggard()
             closeGate()
         } else if number == 0, ensemble.isCalm, !promises.gate.isCertainlyOpen {
             // Guests that still wait must be able to end.
@@ -43,6 +44,17 @@ extension Guest {
             return false
         }
         return true
+    }
+
+    /// Lets one server hear late from all others, until the network heals.
+    ///
+    /// Its guests then learn from the gatekeeper that the gate is closed before their server does.
+    private func makeLaggard() {
+        let laggard = Int(ensemble.seed / 4 % UInt64(ensemble.servers.count))
+        ensemble.trace { "server \(ensemble.servers[laggard].id) hears late from the others" }
+        for host in ensemble.servers.indices where host != laggard {
+            ensemble.network.slowDown(from: host, to: laggard, 20_000...60_000)
+        }
     }
 
     private func closeGate() {

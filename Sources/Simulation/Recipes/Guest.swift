@@ -54,6 +54,9 @@ final class Guest {
 
     private var now: Int64 { ensemble.now / 1000 }
 
+    /// Whether an overload refuses some requests of the guest's jobs.
+    private var isThrottled: Bool { ensemble.seed.isMultiple(of: 3) }
+
     /// Whether the guest has ended all its work, and shows that it is there.
     var isIdle: Bool {
         guard case .none = job, barriers.isEmpty, opensGateAt == nil else { return false }
@@ -146,7 +149,7 @@ final class Guest {
             }
         }
         job = .contest(recipe, leaveAt: now + patience)
-        session.add(recipe, ensemble)
+        session.add(recipe, isThrottled: isThrottled, ensemble)
     }
 
     private func endContest() {
@@ -226,7 +229,7 @@ final class Guest {
                     ensemble.count("guest: \(reason)")
                     then(nil, reason)
                 }
-            }, ensemble)
+            }, isThrottled: isThrottled, ensemble)
     }
 
     private func add() {

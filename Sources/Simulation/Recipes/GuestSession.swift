@@ -52,6 +52,10 @@ final class GuestSession {
     private var lastSent: Int64 = 0
     private var lastRecipe = 0
     private var recipes: [Int: any GuestRecipe] = [:]
+    /// The recipes whose requests an overload can hit.
+    private var throttled: Set<Int> = []
+    /// The requests that were refused for overload; their recipes learn it with the next tick.
+    private var refused: [Origin] = []
     private(set) var hasExpired = false
     private(set) var moveCount = 0
 
@@ -69,9 +73,10 @@ final class GuestSession {
             ? .connected(session, timeout: Int64(Self.timeout)) : .disconnected
     }
 
-    /// Starts a recipe.
-    func add(_ recipe: any GuestRecipe, _ ensemble: EnsembleSimulation) {
+    /// Starts a recipe; with `isThrottled`, some of its requests get the reply `throttledOp`.
+    func add(_ recipe: any GuestRecipe, isThrottled: Bool = false, _ ensemble: EnsembleSimulation) {
         lastRecipe += 1
+        if isThrottled { throttled.insert(lastRecipe) }
         recipes[lastRecipe] = recipe
         deliver(.session(condition), to: lastRecipe, ensemble)
     }
@@ -102,6 +107,9 @@ final class GuestSession {
             hangUp(ensemble)
         } else if state == .connected, now - lastSent > Int64(Self.timeout) / 4 {
             write(ensemble) { RequestHeader(xid: .ping, type: .ping).write(to: &$0) }
+        }
+        for origin in exchange(&refused, with: []) {
+            deliver(.replied(origin.number, .failed(.throttledOp)), to: origin.recipe, ensemble)
         }
         deliverToAll(.tick, ensemble)
     }
@@ -172,6 +180,10 @@ final class GuestSession {
     private func send(
         _ request: RecipeRequest, for origin: Origin, _ ensemble: EnsembleSimulation
     ) {
+        if throttled.contains(origin.recipe), !ensemble.isCalm, ensemble.random.chance(1, in: 10) {
+            ensemble.count("guest was throttled")
+            return refused.append(origin)
+        }
         lastXid += 1
         pending.append(Pending(xid: Xid(lastXid), origin: origin, request: request))
         write(ensemble) { writer in
