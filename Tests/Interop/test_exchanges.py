@@ -1,5 +1,6 @@
 """Each recipe of AviaryRecipes works together with those of Curator and kazoo that the table in SWIFT.md names, in both directions."""
 import contextlib
+import signal
 import subprocess
 
 import pytest
@@ -124,23 +125,23 @@ FACTS = [
 
 @pytest.fixture
 def laggard(make_ensemble, kazoo):
-    """A client of the leader, and the address of an observer that learns each change a fifth of a second later.
+    """A client of the leader, an observer that learns each change a fifth of a second later, and the relay that delays it.
 
     Sessions are local, so that not even their creation lets the observer catch up.
     """
     port = places.free_port()
-    config = {"observerMasterPort": port, "localSessionsEnabled": "true", "localSessionsUpgradingEnabled": "true"}
+    config = {"observerMasterPort": port, "localSessionsEnabled": "true", "localSessionsUpgradingEnabled": "true", "syncLimit": 60}
     ensemble = make_ensemble(3, config=config, observers=[3])
     with contextlib.closing(Delay(port, 0.2)) as delay:
         ensemble[3].config["observerMasterPort"] = delay.port
         ensemble[3].write_files()
-        yield kazoo(ensemble.start_led_by(2)[2].address), ensemble[3].address
+        yield kazoo(ensemble.start_led_by(2)[2].address), ensemble[3], delay
 
 
 def test_recipes_see_completed_changes_at_a_server_that_lags(laggard, build):  # noqa: F811
-    writer, address = laggard
+    writer, observer, _ = laggard
     writer.Queue("/queue").put(b"usual")
-    swift = partners.aviary(build, address)
+    swift = partners.aviary(build, observer.address)
     try:
         assert swift.ask("look", "/value", "value") == "none"
         for path, data, task, result in FACTS:
@@ -152,17 +153,40 @@ def test_recipes_see_completed_changes_at_a_server_that_lags(laggard, build):  #
         swift.end()
 
 
-def test_verbs_see_completed_changes_at_a_server_that_lags(laggard):
-    def output(*words):
-        ran = subprocess.run([places.aviary_binary(), *words], text=True, capture_output=True, timeout=60)
-        assert ran.returncode == 0, ran.stderr
-        return ran.stdout
+@contextlib.contextmanager
+def waiting_at(server, *words):
+    """Starts a verb, and returns its process when it has ended or `server` owes it a reply."""
+    with subprocess.Popen([places.aviary_binary(), *words], text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as verb:
+        try:
+            eventually(lambda: verb.poll() is not None or "queued=1," in server.word("cons"), 40, "a request that waits")
+            yield verb
+        finally:
+            verb.kill()
 
-    writer, address = laggard
-    writer.create("/app", b"old")
-    assert output("lock", "job", "-server", f"{address}/app", "--", "echo", "held") == "held\n"
-    writer.set("/app", b"new")
-    assert output("watch", "/app", "--now", "--once", "-server", address, "--", "cat") == "new"
+
+def test_verbs_see_completed_changes_at_a_server_that_lags(laggard):
+    def output(change, *words):
+        with contextlib.ExitStack() as stack:
+            with delay.held():
+                change()
+                verb = stack.enter_context(waiting_at(observer, *words))
+            out, errors = verb.communicate()
+            assert verb.returncode == 0, errors
+            return out
+
+    writer, observer, delay = laggard
+    assert output(lambda: writer.create("/app", b"old"), "lock", "job", "-server", f"{observer.address}/app", "--", "echo", "held") == "held\n"
+    assert output(lambda: writer.set("/app", b"new"), "watch", "/app", "--now", "--once", "-server", observer.address, "--", "cat") == "new"
+
+
+def test_ctrl_c_ends_a_verb_whose_server_cannot_catch_up(laggard):
+    _, observer, delay = laggard
+    for name, code in (("watch", 0), ("lock", 75), ("elect", 0)):
+        eventually(lambda: "queued=1," not in observer.word("cons"), 40, "the end of the last verb's connection")
+        with delay.held(), waiting_at(observer, name, "/job", "-server", f"{observer.address}/zookeeper", "--", "true") as verb:
+            verb.send_signal(signal.SIGINT)
+            # The client would give up its server after 20 s, which ends the wait as well.
+            assert verb.wait(15) == code, verb.stderr.read()
 
 
 def test_recipes_read_from_a_server_without_a_quorum(make_ensemble, kazoo, build):  # noqa: F811

@@ -103,7 +103,10 @@ struct ClientOptions: ParsableArguments {
             await client.close()
             throw ClientOptions.complaint(error, addresses)
         }
-        if needsChroot, let complaint = await ClientOptions.missingChroot(of: addresses, client) {
+        guard needsChroot else { return client }
+        let check = Task { await ClientOptions.missingChroot(of: addresses, client) }
+        stop?.call { check.cancel() }
+        if let complaint = await check.value {
             await client.close()
             throw complaint
         }
@@ -117,12 +120,13 @@ struct ClientOptions: ParsableArguments {
         of addresses: ConnectString, _ client: ZooKeeperClient
     ) async -> Complaint? {
         guard addresses.chroot != .none else { return nil }
-        do {
+        do throws(ZooKeeperError) {
             // A server that lags behind may not know the znode yet.
             try await client.sync(.root)
             guard try await client.exists(.root) == nil else { return nil }
         } catch {
-            // The next request reports the error.
+            if error.code == .cancelled { return LeasedCommand.interruption }
+            // The check only improves a message. The verb deals with errors of its own requests.
             return nil
         }
         let path = addresses.chroot.absolute(.root)

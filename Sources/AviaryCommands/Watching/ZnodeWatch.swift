@@ -44,8 +44,7 @@ struct ZnodeWatch {
         while true {
             guard let (client, addresses) = try await connect(isPatient: !isFirst) else { return }
             do {
-                // Unlike other sessions, a local one begins at a server that may lag behind.
-                try await client.sync(path)
+                try await catchUp(client)
                 try await client.addWatch(path, mode: isRecursive ? .recursive : .persistent)
                 if isFirst {
                     if !includesPresent {
@@ -56,6 +55,7 @@ struct ZnodeWatch {
                 }
                 guard try await follow(client, handle) else { return await client.close() }
             } catch let error as ZooKeeperError {
+                if stop.isSet { return await client.close() }
                 // Without a session nothing is lost: the next one begins with a look at all znodes.
                 let isLost = [.connectionLoss, .sessionExpired].contains(error.code)
                 guard isLost, !isFirst else {
@@ -87,6 +87,18 @@ struct ZnodeWatch {
                 if await stop.wait(.seconds(1)) { return nil }
             }
         }
+    }
+
+    /// Waits until the server has caught up with the leader, or until the watch is stopped.
+    ///
+    /// Unlike other sessions, a local one begins at a server that may lag behind.
+    private func catchUp(_ client: ZooKeeperClient) async throws {
+        let sync = Task { [path] in try await client.sync(path) }
+        stop.call { [inbox] in
+            sync.cancel()
+            inbox.stop()
+        }
+        try await sync.value
     }
 
     /// Handles changes until the session ends; returns false if the watch is over.

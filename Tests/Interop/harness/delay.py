@@ -19,7 +19,18 @@ class Delay:
         self.target, self.seconds, self.port = target, seconds, places.free_port()
         self.listener = socket.create_server(("127.0.0.1", self.port))
         self.sockets = [self.listener]
+        self.open = threading.Event()
+        self.open.set()
         spawn(self.accept)
+
+    @contextlib.contextmanager
+    def held(self):
+        """No answer returns during this time."""
+        self.open.clear()
+        try:
+            yield
+        finally:
+            self.open.set()
 
     def accept(self):
         with contextlib.suppress(OSError):
@@ -34,7 +45,7 @@ class Delay:
                 for source, sink, seconds in ((near, far, 0), (far, near, self.seconds)):
                     held = queue.Queue()
                     spawn(self.read, source, held, seconds)
-                    spawn(self.write, sink, held)
+                    spawn(self.write, sink, held, sink is near)
 
     @staticmethod
     def read(source, held, seconds):
@@ -43,11 +54,12 @@ class Delay:
                 held.put((time.monotonic() + seconds, piece))
         held.put(None)
 
-    @staticmethod
-    def write(sink, held):
+    def write(self, sink, held, is_answer):
         with contextlib.suppress(OSError):
             for due, piece in iter(held.get, None):
                 time.sleep(max(0, due - time.monotonic()))
+                if is_answer:
+                    self.open.wait()
                 sink.sendall(piece)
             sink.shutdown(socket.SHUT_RDWR)
 
