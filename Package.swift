@@ -279,7 +279,7 @@ let package = Package(
         .executableTarget(name: "fuzz", dependencies: ["Fuzzing"]),
 
         // Rules for the sources themselves, such as the layers of these targets
-        .testTarget(name: "TidyTests"),
+        .testTarget(name: "TidyTests", exclude: ["Interface.txt"]),
         .testTarget(name: "YAMLTests", dependencies: ["YAML"]),
         .testTarget(name: "JuteTests", dependencies: ["AviaryJute"]),
         .testTarget(name: "RecordsTests", dependencies: ["AviaryJute", "AviaryRecords"]),
