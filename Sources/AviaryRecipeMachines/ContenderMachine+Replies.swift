@@ -36,7 +36,9 @@ extension ContenderMachine {
 
     private mutating func finish(isConfirmed: Bool, _ context: inout Context) {
         if isLeaveAwaited { context.report(.left(isConfirmed: isConfirmed)) }
-        context.finish()
+        isLeaveAwaited = false
+        hasLeft = true
+        if sweepCount == 0 { context.finish() }
     }
 
     mutating func received(
@@ -61,7 +63,9 @@ extension ContenderMachine {
         case .prove: proved(reply, sentAt, &context)
         case .remove:
             finish(isConfirmed: reply == .done || reply == .failed(.noNode), &context)
-        case .sweep: break
+        case .sweep:
+            sweepCount -= 1
+            if hasLeft, sweepCount == 0 { context.finish() }
         }
     }
 
@@ -136,7 +140,8 @@ extension ContenderMachine {
         context.ask(.exists(own, watch: false), for: .identify(own))
     }
 
-    private func sweep(_ name: ContenderName, _ context: inout Context) {
+    private mutating func sweep(_ name: ContenderName, _ context: inout Context) {
+        sweepCount += 1
         let path = settings.folder.appending(name.name)
         context.insist(on: .delete(path), for: .sweep)
     }

@@ -72,7 +72,7 @@ package struct ContenderMachine: RecipeMachine {
     }
 
     /// The shortest time in which the ensemble may answer, even if the limit is shorter.
-    static let answerPatience: Int64 = 2_000
+    package static let answerPatience: Int64 = 2_000
 
     let settings: Settings
     var own: Path?
@@ -88,6 +88,10 @@ package struct ContenderMachine: RecipeMachine {
     var isLeaving = false
     /// Whether the caller waits for the confirmation that the contender has left.
     var isLeaveAwaited = false
+    /// Whether the znode `own` is gone, so that only sweeps keep the contender running.
+    var hasLeft = false
+    /// The number of sweeps without a reply.
+    var sweepCount = 0
     var startedAt: Int64 = 0
 
     /// Creates a contender that has not started.

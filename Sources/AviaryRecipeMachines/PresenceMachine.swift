@@ -3,7 +3,8 @@ package import AviaryRecords
 /// Keeps an ephemeral znode with a given name in place, until its owner leaves.
 ///
 /// If a former session of the same member has left the name behind, the machine waits for the end of
-/// that session. If another client deletes the znode, the machine creates it again.
+/// that session. If another client deletes the znode, the machine creates it again. An overload
+/// only delays it.
 package struct PresenceMachine: RecipeMachine {
     package enum Purpose: Hashable, Sendable {
         case place
@@ -36,10 +37,14 @@ package struct PresenceMachine: RecipeMachine {
     private var placing: PlaceProcedure
     private var isPresent = false
     private var isLeaving = false
-    /// The report after the removal of the znode.
-    private var lastReport = Report.left
-    /// The data of the update without a reply; there is only one, so that none overtakes another.
-    private var updating: [UInt8]?
+    /// When the machine goes on after a refusal for overload.
+    ///
+    /// It decides anew then: the same creation or update could hit the znode of another member.
+    private var resumeAt: Int64?
+    /// Whether the machine has no watch, because a creation or a read was refused.
+    private var isBlind = false
+    /// Whether the znode may lack the caller's last update.
+    private var isStale = false
 
     /// Creates the presence at `path`, which has not begun.
     package init(path: Path, data: [UInt8], acl: [ACL]) {
@@ -49,21 +54,31 @@ package struct PresenceMachine: RecipeMachine {
         self.placing = PlaceProcedure(path, data: data, acl: acl, .ephemeral)
     }
 
-    package var nextDeadline: Int64? { nil }
+    package var nextDeadline: Int64? { resumeAt }
 
     package mutating func handle(
         _ event: RecipeEvent<Purpose, Command>, _ context: inout Context
     ) {
         switch event {
         case .started: place(&context)
-        case .deadline: break
+        case .deadline:
+            resumeAt = nil
+            isBlind ? identify(&context) : update(&context)
         case .sessionEnded(let end):
-            context.report(isLeaving ? lastReport : .ended(.session(end)))
+            context.report(isLeaving ? .left : .ended(.session(end)))
         case .fired: identify(&context)
-        case .commanded(.leave): withdraw(&context)
+        case .commanded(.leave):
+            guard !isLeaving else { return }
+            isLeaving = true
+            // A creation without a reply can have happened, and the next server may not know it yet.
+            context.insist(on: .sync(path), for: .settle)
         case .commanded(.update(let data)):
             self.data = data
+            isStale = true
             update(&context)
+        case .replied(let purpose, .failed(.throttledOp), _):
+            if purpose == .update { isStale = true } else { isBlind = true }
+            resumeAt = resumeAt ?? context.now + Repetition.overloadPause
         case .replied(let purpose, let reply, _):
             received(reply, to: purpose, &context)
         }
@@ -84,18 +99,9 @@ package struct PresenceMachine: RecipeMachine {
         }
     }
 
-    /// Ends the presence after a refusal; its znode must not stay behind without an owner.
-    private mutating func end(_ reason: RecipeEnd, _ context: inout Context) {
-        lastReport = .ended(reason)
-        withdraw(&context)
-    }
-
-    /// Begins to remove the znode, if this session has created it.
-    private mutating func withdraw(_ context: inout Context) {
-        guard !isLeaving else { return }
-        isLeaving = true
-        // A creation without a reply can have happened, and the next server may not know it yet.
-        context.insist(on: .sync(path), for: .settle)
+    private func end(_ reason: RecipeEnd, _ context: inout Context) {
+        context.report(.ended(reason))
+        context.finish()
     }
 
     private func identify(_ context: inout Context) {
@@ -108,14 +114,14 @@ package struct PresenceMachine: RecipeMachine {
     }
 
     private func leave(_ context: inout Context) {
-        context.report(lastReport)
+        context.report(.left)
         context.finish()
     }
 
     private mutating func update(_ context: inout Context) {
-        guard updating == nil, isPresent, !isLeaving else { return }
-        updating = data
-        context.insist(on: .setData(path, data: data, version: -1), for: .update)
+        guard isStale, isPresent, !isBlind, !isLeaving else { return }
+        isStale = false
+        context.ask(.setData(path, data: data, version: -1), for: .update, isRepeatable: true)
     }
 
     private mutating func received(
@@ -123,8 +129,7 @@ package struct PresenceMachine: RecipeMachine {
     ) {
         switch purpose {
         case .place: goOn(reply, &context)
-        case .update:
-            if updating.take() != data { update(&context) }
+        case .update: break
         case .settle: checkOwner(&context)
         case .checkOwner:
             guard case .existence(let stat?) = reply,
@@ -136,6 +141,7 @@ package struct PresenceMachine: RecipeMachine {
             reply == .failed(.badVersion) ? checkOwner(&context) : leave(&context)
         case .identify:
             guard !isLeaving else { return }
+            isBlind = false
             if reply == .failed(.noNode) {
                 isPresent = false
                 return place(&context)
@@ -147,10 +153,12 @@ package struct PresenceMachine: RecipeMachine {
             // Another member can have taken the place of a znode that was deleted.
             let wasPresent = isPresent
             isPresent = stat.ephemeralOwner == context.session.rawValue
-            guard isPresent, !wasPresent else { return }
-            context.report(.present)
-            // The caller may have changed the data since the creation.
-            if data != self.data { update(&context) }
+            if isPresent, !wasPresent {
+                context.report(.present)
+                // The caller may have changed the data since the creation.
+                isStale = data != self.data
+            }
+            update(&context)
         }
     }
 }

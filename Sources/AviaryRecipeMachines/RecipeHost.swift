@@ -58,9 +58,6 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
     /// Whether the recipe has ended.
     package private(set) var isFinished = false
 
-    /// The pause after a refusal for overload, in milliseconds.
-    private static var overloadPause: Int64 { 100 }
-
     /// Creates the host of a recipe whose session asks for this timeout.
     package init(_ machine: Machine, timeout: Int64) {
         self.machine = machine
@@ -143,7 +140,7 @@ package struct RecipeHost<Machine: RecipeMachine>: Sendable {
             return sendWaiting(now, &effects)
         case .failed(.throttledOp) where asked.repetition == .afterLossAndOverload:
             requests[number]?.sentAt = nil
-            repeatAt = repeatAt ?? now + Self.overloadPause
+            repeatAt = repeatAt ?? now + Repetition.overloadPause
         default:
             requests[number] = nil
             if asked.request.isWatchLeft(after: reply) { watches[number] = asked.purpose }

@@ -55,6 +55,9 @@ enum Repetition {
     case afterLoss
     /// Also after the reply `throttledOp`.
     case afterLossAndOverload
+
+    /// The pause after a refusal for overload, in milliseconds.
+    static let overloadPause: Int64 = 100
 }
 
 /// What a machine knows while it handles an event, and what it wants to happen.

@@ -6,8 +6,9 @@ import AviaryRecords
 ///
 /// The first state has all changes that were complete when the iteration began, unless the server is
 /// read-only. No state is older than the one before. A slow reader misses states between the first and
-/// the newest one. The sequence throws when the session ends, or when the client may not read the
-/// znode. Each iteration reads the znodes itself.
+/// the newest one. The sequence throws when the session ends, when the client may not read the
+/// znode, or when an overloaded client or server refuses a read. Each iteration reads the znodes itself,
+/// so a new one can follow a refusal.
 public struct ChangeSequence<Element: Sendable>: AsyncSequence, Sendable {
     private let client: ZooKeeperClient
     private let top: Path

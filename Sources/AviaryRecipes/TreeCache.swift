@@ -9,7 +9,8 @@ import NIOConcurrencyHelpers
 /// and by the time without a connection. Each part of it only becomes newer.
 ///
 /// When the session ends, the copy stays as it is: `ending` then has the reason, `changes` ends with an
-/// error, and a program needs a new client and a new copy.
+/// error, and a program needs a new client and a new copy. The copy also ends if a read is refused, as by
+/// an overloaded client or server. A new copy can then use the same client.
 public final class TreeCache: Sendable {
     /// The copy at each change.
     public let changes: ChangeSequence<[Path: CachedZnode]>

@@ -125,31 +125,77 @@ private func contender() -> Conversation<ContenderMachine> {
     #expect(lock.take().last == "ended(AviaryRecipeMachines.RecipeEnd.removed)")
 }
 
-/// Returns a member that has created its znode, and the stat of that.
-private func member() -> (Conversation<PresenceMachine>, Stat) {
+@Test func `a contender ends only after it has removed its second znode too`() {
+    var lock = contender()
+    lock.reply("create", .failed(.connectionLoss))
+    lock.tell(.commanded(.leave))
+    lock.reply("sync", .done)
+    lock.reply("list", .names(own, "_c_x-lock-0000000006"))
+    lock.reply("delete /l/\(own)", .done)
+    lock.replyLate("delete /l/_c_x-lock-0000000006", .done)
+    #expect(lock.take() == ["finished"])
+}
+
+private func owned(by session: Int64) -> Stat {
+    var owned = stat
+    owned.ephemeralOwner = session
+    return owned
+}
+
+private func member() -> Conversation<PresenceMachine> {
     var member = Conversation(PresenceMachine(path: "/g/a", data: [], acl: ACL.open))
     member.tell(.started)
+    return member
+}
+
+/// Returns a member whose znode is in place, and whose update to "a" was refused.
+private func updatingMember() -> Conversation<PresenceMachine> {
+    var member = member()
     member.reply("create", .made("/g/a", 1))
-    var owned = stat
-    owned.ephemeralOwner = 7
-    return (member, owned)
-}
-
-@Test func `a member that is refused leaves no znode behind`() {
-    var (member, owned) = member()
-    member.reply("get", .failed(.throttledOp))
-    member.replyLate("sync", .done)
-    member.replyLate("exists", .existence(owned))
-    member.replyLate("delete", .done)
-    #expect(member.take() == [refusal(.throttledOp, "/g/a"), "finished"])
-}
-
-@Test func `the last update of a member wins despite an overload`() {
-    var (member, owned) = member()
-    member.reply("get", .data([], owned))
+    member.reply("get", .data([], owned(by: 7)))
     member.tell(.commanded(.update([97])))
+    member.reply("set", .failed(.throttledOp))
+    _ = member.take()
+    return member
+}
+
+@Test func `a member comes, stays and leaves despite an overload`() {
+    var member = member()
+    member.reply("create", .failed(.throttledOp))
+    member.passToDeadline()
+    member.replyLate("get", .failed(.noNode))
+    member.reply("create", .made("/g/a", 1))
+    member.replyLate("get", .data([], owned(by: 7)))
+    #expect(member.take() == ["present"])
+    member.fire("get /g/a watch")
+    member.replyLate("get", .data([], owned(by: 7)))
+    member.tell(.commanded(.leave))
+    member.replyLate("sync", .done)
+    member.replyLate("exists", .existence(owned(by: 7)))
+    member.replyLate("delete", .done)
+    #expect(member.take() == ["left", "finished"])
+}
+
+@Test func `a member repeats a refused update, unless a newer one has followed`() {
+    var member = updatingMember()
+    member.passToDeadline()
+    #expect(member.take() == ["set /g/a a -1"])
+
+    member = updatingMember()
     member.tell(.commanded(.update([98])))
-    member.replyLate("set /g/a a", .changed(owned))
-    member.reply("set /g/a b", .changed(owned))
+    member.passToDeadline()
     #expect(member.take() == ["set /g/a b -1"])
+}
+
+@Test func `a refused update does not reach the next member of that name`() {
+    var replaced = updatingMember()
+    replaced.fire("get /g/a watch")
+    replaced.reply("get", .data([], owned(by: 8)))
+    replaced.passToDeadline()
+    #expect(replaced.take() == ["get /g/a watch"])
+
+    var leaving = updatingMember()
+    leaving.tell(.commanded(.leave))
+    leaving.passToDeadline()
+    #expect(leaving.take() == ["sync /g/a"])
 }
