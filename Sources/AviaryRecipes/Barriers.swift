@@ -55,6 +55,7 @@ public struct DoubleBarrier: Sendable {
     private let memberCount: Int
     private let acl: [ACL]
     private let id = RandomID.next()
+    private let calls = Succession()
 
     /// Describes one member of the barrier at `path`; this sends no request.
     public init(
@@ -68,17 +69,19 @@ public struct DoubleBarrier: Sendable {
 
     /// Waits until `memberCount` members have entered.
     ///
-    /// If the limit passes or the task is cancelled, this member has not entered.
+    /// If the limit passes or the task is cancelled, this member has not entered. Its znode can count
+    /// for a moment longer, so try again with the same value, which waits for the removal.
     public func enter(within limit: Duration? = nil) async throws(RecipeError) {
         let steps = EnterProcedure(
             folder: path, id: id, countMin: memberCount, data: [], acl: acl)
-        try await client.perform(steps, at: path, within: limit)
+        try await client.perform(steps, at: path, within: limit, in: calls)
     }
 
     /// Waits until all members have left.
     ///
     /// This member has left also if the limit passes or the task is cancelled.
     public func leave(within limit: Duration? = nil) async throws(RecipeError) {
-        try await client.perform(LeaveProcedure(folder: path, id: id), at: path, within: limit)
+        let steps = LeaveProcedure(folder: path, id: id)
+        try await client.perform(steps, at: path, within: limit, in: calls)
     }
 }

@@ -5,18 +5,23 @@ import AviaryRecords
 extension ZooKeeperClient {
     /// Performs a recipe that has one result.
     ///
-    /// `path` is the znode that the recipe is about.
+    /// `path` is the znode that the recipe is about. Calls that undo their steps at the same znode share a
+    /// `succession`.
     func perform<Steps: Procedure>(
-        _ steps: Steps, at path: Path, within limit: Duration? = nil
+        _ steps: Steps, at path: Path, within limit: Duration? = nil,
+        in succession: Succession? = nil
     ) async throws(RecipeError) -> Steps.Outcome {
+        let limit = try await succession?.wait(at: path, within: limit) ?? limit
         let driver = RecipeDriver<ProcedureMachine<Steps>>(self)
         let result = Once<Result<Steps.Outcome, RecipeError>>()
         let machine = ProcedureMachine(
             steps, path: path, id: RandomID.next(), limit: limit.map { max($0.milliseconds, 0) })
-        driver.start(machine) { report in
+        driver.start(machine) { [end = driver.end] report in
             switch report {
             case .done(let outcome): result.set(.success(outcome))
-            case .ended(let reason): result.set(.failure(RecipeError(ending: reason, path)))
+            case .ended(let reason):
+                succession?.noteFailure(end: end)
+                result.set(.failure(RecipeError(ending: reason, path)))
             }
         }
         if let result = await result.wait() { return try result.get() }

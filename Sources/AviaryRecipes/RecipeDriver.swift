@@ -14,6 +14,8 @@ final class RecipeDriver<Machine: RecipeMachine>: Sendable {
 
     /// The clock of the times in the recipe's reports.
     let clock = RecipeClock()
+    /// Set when the recipe has ended, and sends no more requests.
+    let end = Once<Void>()
     private let client: ZooKeeperClient
     private let events: AsyncStream<Event>
     private let inbox: AsyncStream<Event>.Continuation
@@ -75,6 +77,7 @@ final class RecipeDriver<Machine: RecipeMachine>: Sendable {
             alarm.set(nil)
             group.cancelAll()
         }
+        end.set(())
     }
 }
 
