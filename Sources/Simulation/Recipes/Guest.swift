@@ -29,6 +29,8 @@ final class Guest {
     private var unheard: [(SimulatedNetwork.Event, SimulatedNetwork.End)] = []
     /// The barriers that the guest has passed and must still leave.
     private var barriers: [(folder: Path, id: String)] = []
+    /// The last entry into a barrier, which cleans up for some time after a failure.
+    private var entry: (any GuestRecipe)?
     private var hasObservers = false
     private(set) var isPresent = false
     /// Whether the guest also waits at a gate, replaces a value, and copies a part of the tree.
@@ -54,7 +56,7 @@ final class Guest {
 
     private var now: Int64 { ensemble.now / 1000 }
 
-    /// Whether an overload refuses some requests of the guest's jobs.
+    /// Whether an overload refuses some requests of the guest; those of its caches are spared.
     private var isThrottled: Bool { ensemble.seed.isMultiple(of: 3) }
 
     /// Whether the guest has ended all its work, and shows that it is there.
@@ -103,7 +105,7 @@ final class Guest {
         session.add(
             RunningRecipe(presence) { [unowned self] report in
                 if session === self.session { isPresent = report == .present }
-            }, ensemble)
+            }, isThrottled: isThrottled, ensemble)
         var seen = Zxid.zero
         let value = CacheMachine(top: RecipeGuests.counter, depthMax: 0)
         session.add(
@@ -212,24 +214,26 @@ final class Guest {
         }
     }
 
+    @discardableResult
     func perform<Steps: Procedure>(
         _ steps: Steps, at path: Path, limit: Int64? = nil,
         then: @escaping (Steps.Outcome?, RecipeEnd?) -> Void
-    ) {
+    ) -> any GuestRecipe {
         jobCount += 1
         job = .procedure
         let id = "\(number)-\(jobCount)"
         let machine = ProcedureMachine(steps, path: path, id: id, limit: limit)
-        session.add(
-            RunningRecipe(machine) { [unowned self] report in
-                job = .none
-                switch report {
-                case .done(let outcome): then(outcome, nil)
-                case .ended(let reason):
-                    ensemble.count("guest: \(reason)")
-                    then(nil, reason)
-                }
-            }, isThrottled: isThrottled, ensemble)
+        let recipe = RunningRecipe(machine) { [unowned self] report in
+            job = .none
+            switch report {
+            case .done(let outcome): then(outcome, nil)
+            case .ended(let reason):
+                ensemble.count("guest: \(reason)")
+                then(nil, reason)
+            }
+        }
+        session.add(recipe, isThrottled: isThrottled, ensemble)
+        return recipe
     }
 
     private func add() {
@@ -273,13 +277,15 @@ final class Guest {
 
     /// Enters and leaves a barrier with other guests that do the same within two seconds.
     private func meet() {
+        // As a `DoubleBarrier` does, the guest waits for the cleanup. Else it could meet itself.
+        guard entry?.isFinished ?? true else { return }
         let round = Int(now / 2000)
         let folder = Self.barrier(round)
         jobCount += 1
         let id = "\(number)-\(jobCount)"
         promises.enters(number, round: round)
         let steps = EnterProcedure(folder: folder, id: id, countMin: 2, data: [], acl: ACL.open)
-        perform(steps, at: folder, limit: 800) { [unowned self] done, _ in
+        entry = perform(steps, at: folder, limit: 800) { [unowned self] done, _ in
             guard done != nil else { return }
             ensemble.count("guest passed a barrier")
             promises.passed(number, round: round, countMin: 2, ensemble.fail)

@@ -83,7 +83,12 @@ final class GuestSession {
 
     private func deliver(_ event: GuestEvent, to id: Int, _ ensemble: EnsembleSimulation) {
         guard let recipe = recipes[id] else { return }
+        var name: String { "guest \(host - RecipeGuests.firstHost), recipe \(id)," }
+        if case .replied(let number, let reply) = event {
+            ensemble.trace { "\(name) gets #\(number): \(reply)" }
+        }
         for (number, request) in recipe.handle(event, now: ensemble.now / 1000) {
+            ensemble.trace { "\(name) asks #\(number): \(request)" }
             send(request, for: Origin(recipe: id, number: number), ensemble)
         }
         if recipe.isFinished { recipes[id] = nil }
