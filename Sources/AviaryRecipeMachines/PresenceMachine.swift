@@ -3,8 +3,8 @@ package import AviaryRecords
 /// Keeps an ephemeral znode with a given name in place, until its owner leaves.
 ///
 /// If a former session of the same member has left the name behind, the machine waits for the end of
-/// that session. If another client deletes the znode, the machine creates it again. An overload
-/// only delays it.
+/// that session. If another client deletes the znode, the machine creates it again. After a refusal
+/// for overload, the machine pauses and then tries again.
 package struct PresenceMachine: RecipeMachine {
     package enum Purpose: Hashable, Sendable {
         case place

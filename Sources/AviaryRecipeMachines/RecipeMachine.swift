@@ -91,8 +91,8 @@ package struct RecipeContext<Purpose: Hashable & Sendable, Report: Sendable> {
 
     /// Sends a repeatable request that the recipe cannot do without, such as one that cleans up.
     ///
-    /// If the client or the server is overloaded and refuses it, it is sent again after a pause. Later
-    /// requests can overtake it.
+    /// If the client or the server is overloaded and refuses it, the host sends it again after each
+    /// pause, until the recipe or the session ends. Later requests can overtake it.
     package mutating func insist(on request: RecipeRequest, for purpose: Purpose) {
         asked.append((purpose, request, .afterLossAndOverload))
     }

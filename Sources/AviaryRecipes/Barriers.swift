@@ -69,8 +69,9 @@ public struct DoubleBarrier: Sendable {
 
     /// Waits until `memberCount` members have entered.
     ///
-    /// If the limit passes or the task is cancelled, this member has not entered. Its znode can count
-    /// for a moment longer, so try again with the same value, which waits for the removal.
+    /// If the limit passes or the task is cancelled, this member has not entered. Its znode can stay
+    /// for a moment, and counts as a member until it is removed. So try again with the same
+    /// `DoubleBarrier`: its next call waits for the removal.
     public func enter(within limit: Duration? = nil) async throws(RecipeError) {
         let steps = EnterProcedure(
             folder: path, id: id, countMin: memberCount, data: [], acl: acl)
