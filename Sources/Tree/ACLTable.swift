@@ -40,10 +40,18 @@ struct ACLTable {
         slot == ACLTable.open ? ACLTable.openIndex : entries[Int(slot)].index
     }
 
-    /// Returns the slot of an index in a snapshot; nil if the index is not defined.
-    func slot(index: Int64) -> Int32? {
-        index == ACLTable.openIndex ? ACLTable.open : slotsByIndex[index]
+    /// Returns the slot of an index in a snapshot, and adds a reference to it.
+    ///
+    /// An index that the snapshot has not defined gets `ACL.unknown`.
+    mutating func retain(index: Int64) -> Int32 {
+        if index == ACLTable.openIndex { return ACLTable.open }
+        guard let slot = slotsByIndex[index] else { return intern(ACL.unknown) }
+        entries[Int(slot)].references += 1
+        return slot
     }
+
+    /// The slot of `ACL.unknown`; nil if no znode has it.
+    var unknownSlot: Int32? { slotsByList[ACL.unknown] }
 
     /// Returns the slot of `list` and adds a reference to it.
     mutating func intern(_ list: [ACL]) -> Int32 {
@@ -55,11 +63,6 @@ struct ACLTable {
         entries[Int(slot)].references += 1
         recent = slot
         return slot
-    }
-
-    /// Adds a reference to a slot.
-    mutating func retain(_ slot: Int32) {
-        if slot != ACLTable.open { entries[Int(slot)].references += 1 }
     }
 
     /// Removes a reference, and the entry with the last one.

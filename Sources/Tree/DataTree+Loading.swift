@@ -8,8 +8,6 @@ package import AviaryRecords
 package enum TreeLoadError: Error, Equatable, Sendable {
     /// The parent of the znode does not exist, or comes later.
     case missingParent(Path)
-    /// The znode refers to an ACL that is not in the table.
-    case missingACL(Path, index: Int64)
     /// The znode exists already.
     case duplicate(Path)
     /// The index of the ACL is invalid or in use.
@@ -46,12 +44,8 @@ extension DataTree {
     package func insertLoaded(
         path: RawSpan, data: RawSpan?, aclIndex: Int64, stat: StatPersisted
     ) throws(TreeLoadError) {
-        guard let slot = acls.slot(index: aclIndex) else {
-            throw .missingACL(Path(Array(copying: path)), index: aclIndex)
-        }
         if isRoot(path) {
-            acls.retain(slot)
-            replaceACL(of: .root, with: slot)
+            replaceACL(of: .root, with: acls.retain(index: aclIndex))
             replaceData(of: .root, with: data, stat: stat)
             return
         }
@@ -59,8 +53,8 @@ extension DataTree {
             throw .missingParent(Path(Array(copying: path)))
         }
         guard find(path) == nil else { throw .duplicate(Path(Array(copying: path))) }
-        acls.retain(slot)
-        addZnode(path, parent: parent, data: data, aclSlot: slot, stat: stat)
+        addZnode(
+            path, parent: parent, data: data, aclSlot: acls.retain(index: aclIndex), stat: stat)
     }
 
     /// Adds a znode from a snapshot; the root has the empty path.

@@ -15,7 +15,7 @@ import Testing
         #expect(table.list(open) == ACL.open)
         table.release(open)
         #expect(table.count == 1)
-        #expect(table.slot(index: 1) == nil)
+        #expect(table.sorted.map(\.index) == [2])
         // An index is never used for another list.
         let again = table.intern(ACL.open)
         #expect(table.index(again) == 3)
@@ -32,9 +32,7 @@ import Testing
         #expect(table.define(index: 9, list: ACL.readOnly) == false)
         #expect(table.define(index: -1, list: ACL.readOnly) == false)
         #expect(table.define(index: .max, list: ACL.readOnly) == false)
-        for index in [4, 9] as [Int64] {
-            if let slot = table.slot(index: index) { table.retain(slot) }
-        }
+        for index in [4, 9] as [Int64] { _ = table.retain(index: index) }
         table.dropUnreferenced()
         #expect(table.sorted.map(\.index) == [4, 9])
         let new = table.intern(digestACL("u:x"))

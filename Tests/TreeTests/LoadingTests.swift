@@ -17,17 +17,33 @@ import Testing
             path: path, data: [1], aclIndex: acl, stat: StatPersisted(ephemeralOwner: owner))
     }
 
-    @Test func `a snapshot with missing parents or ACLs is refused`() throws {
+    @Test func `a snapshot with missing parents or invalid indexes is refused`() throws {
         try tree.defineACL(3, ACL.readOnly)
         try insert("")
         try insert("/a", acl: 3)
         #expect(throws: TreeLoadError.missingParent("/b/c")) { try insert("/b/c") }
         #expect(throws: TreeLoadError.missingParent("x")) { try insert("x") }
         #expect(throws: TreeLoadError.missingParent("/a/")) { try insert("/a/") }
-        #expect(throws: TreeLoadError.missingACL("/b", index: 4)) { try insert("/b", acl: 4) }
         #expect(throws: TreeLoadError.duplicate("/a")) { try insert("/a") }
         #expect(throws: TreeLoadError.invalidACLIndex(3)) { try tree.defineACL(3, ACL.open) }
         #expect(throws: TreeLoadError.invalidACLIndex(-1)) { try tree.defineACL(-1, ACL.open) }
+    }
+
+    @Test func `an ACL that the table lacks is unknown until a transaction gives it`() throws {
+        try tree.defineACL(1, ACL.open)
+        try insert("")
+        // The index that the unknown ACL takes in the table must not give a znode any other one.
+        for (path, index) in [("/a", 7), ("/b", 2), ("/c", 3)] as [(Path, Int64)] {
+            try insert(path, acl: index)
+        }
+        tree.finishLoading()
+        #expect(tree.znodesWithUnknownACL(countMax: 9) == ["/a", "/b", "/c"])
+        tree.apply(transaction(8, create("/a", acl: digestACL("a:x"))))
+        tree.apply(transaction(9, .setACL("/b", acl: digestACL("b:x"), version: 1)))
+        #expect(tree.acl(of: try #require(tree.find("/a"))) == digestACL("a:x"))
+        #expect(tree.acl(of: try #require(tree.find("/b"))) == digestACL("b:x"))
+        #expect(tree.acl(of: try #require(tree.find("/c"))) == ACL.unknown)
+        #expect(tree.znodesWithUnknownACL(countMax: 9) == ["/c"])
     }
 
     @Test func `loading rebuilds everything that a snapshot does not store`() throws {

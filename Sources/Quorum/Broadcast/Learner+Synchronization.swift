@@ -84,7 +84,7 @@ extension Learner {
         guard case .loading(let epoch) = phase, let zxid = snapshot?.zxid else { return }
         snapshot = nil
         guard succeeded else {
-            end("the leader's snapshot holds no database")
+            endAndRest("the leader's snapshot holds no database", &context)
             return
         }
         context.history.replace(at: zxid)

@@ -1,6 +1,7 @@
 import AviaryJute
 import AviaryRecords
 import Configuration
+import Tree
 
 /// Checks permissions on znodes, and the ACLs that clients may set.
 struct AccessControl {
@@ -38,6 +39,15 @@ struct AccessControl {
             for credential in credentials where matches(entry.identity, credential) { return true }
         }
         return credentials.contains { $0.scheme == "super" }
+    }
+
+    /// Throws unless a client with these credentials has `permission` under `acl`.
+    func require(
+        _ permission: Permissions, acl: [ACL], credentials: [Identity]
+    ) throws(ErrorCode) {
+        if allows(permission, acl: acl, credentials: credentials) { return }
+        // Apache ZooKeeper gives this error for a znode whose ACL it does not have.
+        throw acl == ACL.unknown ? .marshallingError : .noAuth
     }
 
     /// Whether a client with these credentials is served at all (`enforce.auth.enabled`).

@@ -78,9 +78,7 @@ extension Replica {
         _ index: ZnodeIndex, _ connection: Connection
     ) throws(ErrorCode) {
         let acl = tree.acl(of: index)
-        guard access.allows(.read, acl: acl, credentials: connection.credentials) else {
-            throw .noAuth
-        }
+        try access.require(.read, acl: acl, credentials: connection.credentials)
     }
 
     /// Answers an `exists`.
@@ -106,9 +104,7 @@ extension Replica {
         guard let index = tree.find(span) else { throw .noNode }
         let acl = tree.acl(of: index)
         let credentials = connection.credentials
-        guard access.allows([.read, .admin], acl: acl, credentials: credentials) else {
-            throw .noAuth
-        }
+        try access.require([.read, .admin], acl: acl, credentials: credentials)
         let isAdmin = access.allows(.admin, acl: acl, credentials: credentials)
         ACL.writeList(isAdmin ? acl : access.masked(acl), to: &connection.output)
         tree.writeStat(of: index, to: &connection.output)

@@ -19,9 +19,7 @@ extension Preparation {
         }
         let acl = try access.fixUp(request.acl, credentials: context.credentials)
         guard var parent = pending.znode(parentPath, in: context.tree) else { throw .noNode }
-        guard access.allows(.create, acl: parent.acl, credentials: context.credentials) else {
-            throw .noAuth
-        }
+        try access.require(.create, acl: parent.acl, credentials: context.credentials)
         let sequence = parent.stat.cversion
         if mode.isSequential { path = path.appending(sequence: sequence) }
         guard path.isValid else { throw .badArguments }

@@ -75,9 +75,7 @@ struct Preparation {
     func require(
         _ permission: Permissions, on znode: PendingZnode, _ context: Context
     ) throws(ErrorCode) {
-        guard access.allows(permission, acl: znode.acl, credentials: context.credentials) else {
-            throw .noAuth
-        }
+        try access.require(permission, acl: znode.acl, credentials: context.credentials)
     }
 
     func existing(
