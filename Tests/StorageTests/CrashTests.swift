@@ -35,7 +35,7 @@ struct CrashTests {
     /// Runs a server: small and large commits, rolls, snapshots, a purge, epochs and a truncation.
     static func live(_ disk: TestDisk, _ model: inout Model) throws(StorageError) {
         _ = try disk.recover()
-        var log = disk.log(Self.options)
+        var log = disk.log(Self.options, isNotingZxids: true)
         let epochs = EpochFiles(disk.directories, in: disk.fileSystem)
         for round in 1...4 {
             for (count, size) in [(1, 10), (3, 200), (40, 60), (2, 3000)] {
@@ -96,7 +96,6 @@ struct CrashTests {
         #expect(base <= last)
         let expected = Array(model.history[min(base, last)..<min(last, model.history.count)])
         #expect(database.entries == expected, "\(place): another history came back")
-        #expect(report.gaps.isEmpty)
         let epochs = EpochFiles(disk.directories, in: disk.fileSystem)
         let accepted = try epochs.start(lastZxid: report.lastZxid).accepted
         #expect(accepted >= model.accepted.certain, "\(place): a promise is forgotten")

@@ -49,7 +49,6 @@ struct RecoveryTests {
         #expect(report.replayedCount == 6)
         #expect(report.recent.map(\.zxid) == zxids(7...12))
         #expect(report.recent == database.entries)
-        #expect(report.gaps.isEmpty)
         #expect(report.outOfOrderCount == 0)
     }
 
@@ -197,13 +196,12 @@ struct RecoveryTests {
         options.recentCountMax = 100
         #expect(try disk.recover(options).1.recent.map(\.zxid) == zxids(2901...3000))
         try disk.writeLog(3002...3010)
-        let report = try disk.recover(options).1
-        #expect(report.recent.map(\.zxid) == zxids(3002...3010))
-        #expect(report.gaps == [LogGap(after: Zxid(3000), before: Zxid(3002))])
+        disk.fileSystem.install([], at: "/data/version-2/acceptLoss.\(Zxid(3002).hex)")
+        #expect(try disk.recover(options).1.recent.map(\.zxid) == zxids(3002...3010))
     }
 
     @Test(arguments: [
-        ([1, 2, 2, 3, 2], [1, 2, 3]), ([1, 2, 4, 3, 4, 3], [1, 2, 4, 3, 3]),
+        ([1, 2, 2, 3, 2], [1, 2, 3]), ([1, 2, 4, 3, 4, 3], [1, 2, 4, 3]),
     ])
     func `a transaction that was applied is not applied after a newer one`(
         logged: [Int64], applied: [Int64]
@@ -215,7 +213,7 @@ struct RecoveryTests {
         try log.commit()
         let (database, report) = try disk.recover()
         #expect(database.replayed == applied.map { Zxid($0) })
-        #expect(report.outOfOrderCount > 0)
+        #expect((report.outOfOrderCount > 0) == (applied != applied.sorted()))
         #expect(report.lastZxid == Zxid(logged.max() ?? 0))
     }
 
@@ -226,7 +224,7 @@ struct RecoveryTests {
         try disk.writeLog(3...4)
         let (database, report) = try disk.recover()
         #expect(database.replayed == zxids(1...5))
-        #expect(report.gaps.isEmpty && report.lastZxid == Zxid(5))
+        #expect(report.lastZxid == Zxid(5))
         #expect(report.recent.map(\.zxid) == zxids(1...5))
     }
 
@@ -235,7 +233,6 @@ struct RecoveryTests {
         try disk.writeSnapshot(Zxid(0x2_0000_0000))
         try disk.writeLog(1...3, epoch: 2)
         let report = try disk.recover().1
-        #expect(report.gaps.isEmpty)
         #expect(report.lastZxid == Zxid(0x2_0000_0003))
     }
 

@@ -44,6 +44,8 @@ struct TestDatabase: RecoverySink, Equatable {
         entries.append(entry)
     }
 
+    func hasDigest(of transaction: Transaction) -> Bool? { nil }
+
     /// Returns the present content, as a real database would write it.
     func emptySnapshotBody() -> [UInt8] {
         let more = replayed.map {
@@ -74,8 +76,11 @@ struct TestDisk {
 
     init() throws { try directories.prepare(in: fileSystem) }
 
-    func log(_ options: TransactionLog.Options = TransactionLog.Options()) -> TransactionLog {
-        TransactionLog(in: directories.logs, of: fileSystem, options: options)
+    func log(
+        _ options: TransactionLog.Options = TransactionLog.Options(), isNotingZxids: Bool = false
+    ) -> TransactionLog {
+        let known = isNotingZxids ? KnownZxids(beside: directories.snapshots, in: fileSystem) : nil
+        return TransactionLog(in: directories.logs, of: fileSystem, options: options, known: known)
     }
 
     /// Writes a log file of these transactions.

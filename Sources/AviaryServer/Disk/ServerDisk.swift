@@ -138,7 +138,8 @@ final class ServerDisk: ReplicaDisk {
         }
         let file = try writer.finish(trailer)
         guard let succession, place != directories else {
-            return try directories.keepOnlySnapshot(file, in: fileSystem)
+            return try directories.keepOnlySnapshot(
+                file, in: fileSystem, isNotingZxid: recovery.isNotingZxids)
         }
         // Nothing is queued, so no thread uses the former directories.
         let promised = try epochs.stored().accepted

@@ -156,8 +156,12 @@ final class RunningServer {
         options.fileSizeMax = configuration.logFileSizeMax > 0 ? configuration.logFileSizeMax : nil
         options.isSyncForced = configuration.forceSync
         let host = NIOLoopBound(reference, eventLoop: loop)
+        // A backup checks its own files, and without syncs no transaction is certain.
+        let isNoting = guest == nil && configuration.forceSync
+        let known = isNoting ? KnownZxids(beside: directories.snapshots, in: fileSystem) : nil
         let worker = LogWorker(
-            TransactionLog(in: directories.logs, of: fileSystem, options: options), pool: logPool
+            TransactionLog(in: directories.logs, of: fileSystem, options: options, known: known),
+            pool: logPool
         ) { generation, result in
             loop.execute { host.value.host?.logged(generation, result) }
         }
@@ -176,6 +180,7 @@ final class RunningServer {
         var recovery = RecoveryOptions()
         recovery.isCreatingDatabase = configuration.createsDatabase
         recovery.isTrustingEmpty = configuration.trustsEmptySnapshot
+        recovery.isNotingZxids = isNoting
         recovery.recentCountMax = configuration.committedLogCountMax
         let disk = ServerDisk(
             directories, in: fileSystem, recovery: recovery, compression: compression, log: worker,

@@ -40,7 +40,7 @@ final class Database {
     func recover(
         from disk: any ReplicaDisk
     ) throws(StorageError) -> (report: RecoveryReport, sessions: Sessions) {
-        var loader = DatabaseLoader(tree)
+        var loader = DatabaseLoader(tree, hasDigests: hasDigests)
         loader.reset()
         let report = try disk.recover(into: &loader)
         aheadThrough = loader.aheadThrough
@@ -49,6 +49,15 @@ final class Database {
         newestSnapshot = disk.secondsOfSnapshot(newest).map { (newest, $0) }
         tree.lastProcessed = max(report.lastZxid, .zero)
         return (report, loader.sessionTimeouts)
+    }
+
+    /// Empties the database, because the files have only a part of it.
+    func discard() {
+        tree.reset()
+        tree.finishLoading()
+        aheadThrough = .zero
+        newestSnapshot = nil
+        digests.removeAll()
     }
 
     /// Replaces the database by a leader's snapshot.

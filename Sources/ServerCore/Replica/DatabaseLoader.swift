@@ -13,8 +13,13 @@ package struct DatabaseLoader {
     /// its beginning.
     private(set) var aheadThrough = Zxid.zero
 
-    /// Loads into this tree.
-    package init(_ tree: DataTree) { self.tree = tree }
+    private let hasDigests: Bool
+
+    /// Loads into this tree; `hasDigests` says whether the digests in the log count.
+    package init(_ tree: DataTree, hasDigests: Bool = true) {
+        self.tree = tree
+        self.hasDigests = hasDigests
+    }
 }
 
 extension DatabaseLoader: SnapshotSink {
@@ -42,7 +47,6 @@ extension DatabaseLoader: SnapshotSink {
             try tree.insertLoaded(path: path, data: data, aclIndex: aclIndex, stat: stat)
         } catch {
             switch error {
-            case .missingACL(let path, let index): throw .missingACL(path, index: index)
             case .missingParent(let path): throw .missingParent(path)
             case .duplicate(let path): throw .duplicate(path)
             case .invalidACLIndex(let index): throw .missingACL(.root, index: index)
@@ -83,6 +87,14 @@ extension DatabaseLoader: RecoverySink {
         case .closeSession: sessionTimeouts[transaction.header.session] = nil
         default: break
         }
+    }
+
+    /// Compares the tree with the digest of a transaction, unless the snapshot is still ahead of it.
+    package func hasDigest(of transaction: Transaction) -> Bool? {
+        guard hasDigests, let digest = transaction.digest,
+            digest.version == TransactionDigest.version, transaction.header.zxid > aheadThrough
+        else { return nil }
+        return digest.treeDigest == tree.digest
     }
 }
 

@@ -34,7 +34,7 @@ extension Replica {
     }
 
     private func recoverDatabase() throws(StorageError) -> RecoveryReport {
-        let (report, recovered) = try database.recover(from: disk)
+        let (report, recovered) = try readFiles()
         sessions.replace(by: recovered)
         metrics.record(.startupTxnsLoaded, Int64(report.replayedCount))
         preparation.pending = PendingChanges()
@@ -81,6 +81,8 @@ extension Replica {
                 .closeSession, type: .closeSession, session: owner, xid: Xid(0), credentials: [],
                 owner: nil)
         }
+        if report.wasEmpty { log(.info, "There were no data files, so this is a new database") }
+        reportUnknownACLs()
         log(.info, "serving alone, zxid \(lastZxid), \(tree.nodeCount) znodes")
     }
 
@@ -88,10 +90,10 @@ extension Replica {
         guard var quorum = settings.quorum else { return }
         // Without data this server must not begin a new history: perhaps the wrong disk is mounted.
         quorum.mayBegin = report.lastZxid != .none
-        if !quorum.mayBegin, !membership.isVoter(quorum.myID) {
+        if report.wasEmpty, !quorum.mayBegin, !membership.isVoter(quorum.myID) {
             // Every server that joins an ensemble starts without data.
             log(.info, "There is no database yet: the leader will send a copy")
-        } else if !quorum.mayBegin {
+        } else if report.wasEmpty, !quorum.mayBegin {
             log(
                 .warning,
                 "This server has no data. It does not vote until the leader has sent a copy. (An "

@@ -256,6 +256,7 @@ extension Replica {
         installConfiguration(membership)
         if role != .looking {
             database.caughtUp()
+            reportUnknownACLs()
             stopwatch.took(role, now: now.monotonicMilliseconds, metrics)
         }
         events.noteRole(role, now)

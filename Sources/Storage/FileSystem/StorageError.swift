@@ -36,6 +36,10 @@ package struct StorageError: Error, Equatable, Sendable {
     package var offset: Int64?
     /// The next step for the operator.
     package var advice: String
+    /// Whether whole files of the history are gone, on a disk that works.
+    ///
+    /// A server with a leader can then get the database from it.
+    package var lacksHistory = false
 
     /// Makes an error about the file at `path`; by default with the advice for `code`.
     package init(
@@ -46,6 +50,12 @@ package struct StorageError: Error, Equatable, Sendable {
         self.path = path
         self.offset = offset
         self.advice = advice ?? code.advice
+    }
+
+    /// Makes an error about a history of which whole files are gone.
+    init(lacking message: String, path: String, advice: String) {
+        self.init(.refused, message, path: path, advice: advice)
+        lacksHistory = true
     }
 }
 

@@ -19,27 +19,51 @@ package enum Recovery {
         let hasMarker = try fileSystem.exists(directories.initializeMarker)
         let logs = try DataFile.list(.log, in: directories.logs, of: fileSystem)
 
-        if let zxid = try loadSnapshot(directories, fileSystem, &report, into: &sink) {
-            report.snapshotZxid = zxid
-            report.lastZxid = zxid
-            try replay(logs, fileSystem, options, &report, into: &sink)
-            try checkFallback(report)
-        } else if !logs.isEmpty {
-            try startFromNothing(directories, logs, fileSystem, options, &report, into: &sink)
-        } else {
+        let list = KnownZxids(beside: directories.snapshots, in: fileSystem)
+        let known = try list.read()
+        let snapshot = try loadSnapshot(directories, known, fileSystem, &report, into: &sink)
+        if snapshot == nil {
+            if !logs.isEmpty, !options.isTrustingEmpty {
+                throw withoutSnapshot(directories, report)
+            }
             sink.reset()
             sink.loadedSnapshot(.zero, trailer: .none)
-            report.wasEmpty = true
-            if options.isCreatingDatabase || hasMarker {
-                report.lastZxid = .zero
-                if options.isRepairing {
-                    try makeDatabase(directories, fileSystem, sink.emptySnapshotBody())
-                }
+        }
+        report.snapshotZxid = snapshot?.zxid
+        report.wasEmpty = snapshot == nil && logs.isEmpty
+        let empty = snapshot == nil && options.isRepairing ? sink.emptySnapshotBody() : nil
+
+        // All transactions in a snapshot were in the log before. So the log must reach the snapshots
+        // that were passed over.
+        var check = HistoryCheck(
+            after: snapshot?.zxid ?? .zero, known: known + report.passedOverZxids)
+        do throws(StorageError) {
+            try replay(logs, fileSystem, options, &check, &report, into: &sink)
+        } catch {
+            throw explained(error, fileSystem)
+        }
+        try requireWhole(check, directories, fileSystem, &report)
+        report.differsFrom = check.differsFrom
+        if !report.wasEmpty || options.isCreatingDatabase || hasMarker {
+            report.lastZxid = check.last
+        }
+        guard options.isRepairing else { return report }
+
+        try repair(report.repairs, fileSystem)
+        // With a first snapshot, logs need the permission to trust them only once. It is written
+        // after the replay, because the permission does not apply to unreadable logs.
+        if let empty, report.lastZxid != .none { try makeDatabase(directories, fileSystem, empty) }
+        if check.missingEnd != nil { try list.keep(through: check.last) }
+        if options.isNotingZxids, report.replayedCount > 0 || snapshot?.isMisnamed == false {
+            // After the end of a process, the last records may be only in the memory of the system.
+            if let log = try DataFile.list(.log, in: directories.logs, of: fileSystem).last {
+                try fileSystem.open(log.path, .read).sync()
             }
+            list.add(check.last)
         }
         // Remove the marker last. A crash before that must not make a new database look like a lost
         // one.
-        if hasMarker, options.isRepairing {
+        if hasMarker {
             try fileSystem.remove(directories.initializeMarker)
             try fileSystem.syncDirectory(directories.dataLog)
         }
@@ -47,65 +71,55 @@ package enum Recovery {
     }
 
     /// Loads the newest readable snapshot and returns its zxid; nil if there is none.
+    ///
+    /// `isMisnamed`: the snapshot ends before the zxid in its name. An operator may give any name to
+    /// a snapshot with which a server begins, but within a known history it has replaced a newer one.
     private static func loadSnapshot(
-        _ directories: DataDirectories, _ fileSystem: any FileSystem,
+        _ directories: DataDirectories, _ known: [Zxid], _ fileSystem: any FileSystem,
         _ report: inout RecoveryReport, into sink: inout some RecoverySink
-    ) throws(StorageError) -> Zxid? {
+    ) throws(StorageError) -> (zxid: Zxid, isMisnamed: Bool)? {
         let files = try DataFile.list(.snapshot, in: directories.snapshots, of: fileSystem)
         var candidateCount = 0
         for file in files.reversed() where candidateCount < candidateCountMax {
             guard try SnapshotProbe.isPlausible(file, in: fileSystem) else {
                 report.passedOverZxids.append(file.zxid)
-                report.passedOver.append(
-                    StorageError(.damaged, "is not a complete snapshot", path: file.path))
+                report.passedOver.append(try incomplete(file, fileSystem))
                 continue
             }
             candidateCount += 1
             sink.reset()
             do throws(StorageError) {
                 let trailer = try SnapshotFileReader.read(file, in: fileSystem, into: &sink)
+                let end = trailer.lastZxid ?? file.zxid
+                if end < file.zxid, let first = known.first, first <= file.zxid {
+                    throw misnamed(file, "is the state at \(end)")
+                }
                 sink.loadedSnapshot(file.zxid, trailer: trailer)
-                return file.zxid
-            } catch  where error.code == .damaged {
+                return (file.zxid, end < file.zxid)
+            } catch  where error.code == .damaged || error.lacksHistory {
                 report.passedOverZxids.append(file.zxid)
                 report.passedOver.append(error)
             }
         }
         // An incomplete first snapshot of a new server held no data. Any other snapshot did.
         let isHistory = candidateCount > 0 || files.contains { $0.zxid > .zero }
-        if isHistory, let newest = report.passedOver.first {
-            throw StorageError(
-                newest.code, "no snapshot can be read; the newest: \(newest.message)",
-                path: newest.path, offset: newest.offset, advice: newest.advice)
+        if isHistory, var newest = report.passedOver.first {
+            newest.message = "no snapshot can be read; the newest: \(newest.message)"
+            throw newest
         }
         return nil
     }
 
-    private static func startFromNothing(
-        _ directories: DataDirectories, _ logs: [DataFile], _ fileSystem: any FileSystem,
-        _ options: RecoveryOptions, _ report: inout RecoveryReport,
-        into sink: inout some RecoverySink
-    ) throws(StorageError) {
-        guard options.isTrustingEmpty else {
-            let broken = report.passedOver.first
-            throw StorageError(
-                .refused,
-                broken.map { "\($0.message), and there is no other snapshot before the logs" }
-                    ?? "there are logs but no snapshot, so the beginning may be missing",
-                path: broken?.path ?? directories.snapshots,
-                advice: "restore the snapshots, or move the version-2 directories away and let the "
-                    + "ensemble send the database; zookeeper.snapshot.trust.empty=true starts "
-                    + "from the logs alone, as a first start after 3.4 may need")
-        }
-        sink.reset()
-        sink.loadedSnapshot(.zero, trailer: .none)
-        report.lastZxid = .zero
-        let empty = options.isRepairing ? sink.emptySnapshotBody() : nil
-        try replay(logs, fileSystem, options, &report, into: &sink)
-        // The first snapshot makes this directory like any other, so the permission is needed only
-        // once. It is written after the replay, because the permission does not apply to unreadable
-        // logs.
-        if let empty { try makeDatabase(directories, fileSystem, empty) }
+    private static func withoutSnapshot(
+        _ directories: DataDirectories, _ report: RecoveryReport
+    ) -> StorageError {
+        let broken = report.passedOver.first
+        return StorageError(
+            lacking: broken.map { "\($0.message), and there is no other snapshot before the logs" }
+                ?? "there are logs but no snapshot, so the beginning may be missing",
+            path: broken?.path ?? directories.snapshots,
+            advice: "restore the snapshots; or start from the logs alone, with "
+                + "zookeeper.snapshot.trust.empty=true, as a first start after 3.4 may need")
     }
 
     private static func makeDatabase(
@@ -125,13 +139,21 @@ package enum Recovery {
 
     private static func replay(
         _ logs: [DataFile], _ fileSystem: any FileSystem, _ options: RecoveryOptions,
-        _ report: inout RecoveryReport, into sink: inout some RecoverySink
+        _ check: inout HistoryCheck, _ report: inout RecoveryReport,
+        into sink: inout some RecoverySink
     ) throws(StorageError) {
-        let start = report.lastZxid.next
+        let start = check.last.next
         var walk = try LogWalk(
             DataFile.holding(from: start, of: logs), in: fileSystem, purpose: .start)
         while let record = try walk.next() {
-            if record.zxid < start || isRepeated(record.zxid, &report) { continue }
+            let beginsLog = record.offset == LogFormat.headerSize
+            if beginsLog, record.zxid != walk.file.zxid {
+                throw misnamed(walk.file, "begins with transaction \(record.zxid)")
+            }
+            let last = check.last
+            guard record.zxid >= start, check.received(record.zxid, beginsLog: beginsLog) else {
+                continue
+            }
             let transaction: Transaction
             do throws(JuteError) {
                 transaction = try Transaction(decoding: record.entry)
@@ -141,64 +163,29 @@ package enum Recovery {
                     path: walk.file.path, offset: record.offset)
             }
             let entry = LogEntry(zxid: record.zxid, bytes: record.entry)
-            note(entry, options, &report)
+            note(entry, after: last, options, &report)
             sink.replay(transaction, entry: entry)
+            if let isEqual = sink.hasDigest(of: transaction) { check.compared(isEqual: isEqual) }
         }
         report.recent = report.recent.suffix(options.recentCountMax)
         report.repairs = walk.repairs
-        if options.isRepairing { try repair(walk.repairs, fileSystem) }
-    }
-
-    /// Returns whether an earlier record was the same transaction.
-    ///
-    /// After a power failure, a log can hold transactions that the next one holds again. To apply an
-    /// older one after a newer one would bring former data back.
-    private static func isRepeated(_ zxid: Zxid, _ report: inout RecoveryReport) -> Bool {
-        guard zxid <= report.lastZxid, report.replayedCount > 0 else { return false }
-        if zxid < report.lastZxid { report.outOfOrderCount += 1 }
-        return !report.gaps.contains { $0.after < zxid && zxid < $0.before }
     }
 
     private static func note(
-        _ entry: LogEntry, _ options: RecoveryOptions, _ report: inout RecoveryReport
+        _ entry: LogEntry, after last: Zxid, _ options: RecoveryOptions,
+        _ report: inout RecoveryReport
     ) {
-        let last = report.lastZxid
-        if entry.zxid > last, !entry.zxid.follows(last) {
-            report.gaps.append(LogGap(after: last, before: entry.zxid))
-        }
-        if !entry.zxid.follows(last) { report.recent.removeAll() }
-        report.lastZxid = max(last, entry.zxid)
         report.replayedCount += 1
-        // A transaction that was missing in an earlier gap is not the last one.
-        guard entry.zxid == report.lastZxid else { return }
+        if !entry.zxid.isNext(after: last) { report.recent.removeAll() }
+        guard entry.zxid > last else {
+            report.outOfOrderCount += 1
+            return
+        }
         report.recent.append(entry)
         // Cut the list rarely, because each cut moves the rest.
         if report.recent.count >= 2 * options.recentCountMax + 16 {
             report.recent.removeFirst(report.recent.count - options.recentCountMax)
         }
-    }
-
-    /// Checks that the log connects an older snapshot with the newest one, if the newest cannot be
-    /// read.
-    ///
-    /// All transactions in a snapshot were in the log before. So a log without a gap reaches at
-    /// least the zxid of the snapshot, unless that is the start of an epoch, which is no
-    /// transaction.
-    private static func checkFallback(_ report: RecoveryReport) throws(StorageError) {
-        guard let newest = report.passedOver.first else { return }
-        let held = report.passedOverZxids.filter { !$0.isEpochStart }.max() ?? .zero
-        let missing: String
-        if let gap = report.gaps.first {
-            missing = "nothing between \(gap.after) and \(gap.before)"
-        } else if held > report.lastZxid {
-            missing = "nothing after \(report.lastZxid)"
-        } else {
-            return
-        }
-        throw StorageError(
-            .damaged,
-            "\(newest.message), and no older one can replace it: the log has \(missing)",
-            path: newest.path, offset: newest.offset)
     }
 
     private static func repair(
@@ -214,14 +201,5 @@ package enum Recovery {
                 try file.sync()
             }
         }
-    }
-}
-
-extension Zxid {
-    /// Returns whether no transaction can lie between `other` and this one.
-    ///
-    /// This includes equal zxids, because a log may hold a transaction twice.
-    fileprivate func follows(_ other: Zxid) -> Bool {
-        self == other || self == other.next || (epoch > other.epoch && counter <= 1)
     }
 }

@@ -20,6 +20,10 @@ package protocol RecoverySink: SnapshotSink {
     /// Applies a transaction from the log; `entry` is its bytes. Applying cannot fail.
     mutating func replay(_ transaction: Transaction, entry: LogEntry)
 
+    /// Returns whether the tree has the digest of the transaction that was just replayed; nil if
+    /// there is nothing to compare.
+    func hasDigest(of transaction: Transaction) -> Bool?
+
     /// Returns the body of a snapshot of the empty database. The recovery calls this before any
     /// `replay`.
     func emptySnapshotBody() -> [UInt8]
@@ -41,6 +45,8 @@ package struct RecoveryOptions: Sendable {
     /// If so, it cuts off the incomplete end after a crash, and writes the first snapshot of a new
     /// database.
     package var isRepairing = true
+    /// Whether the last transaction is added to the `KnownZxids`.
+    package var isNotingZxids = false
     /// How many of the last transactions are kept for learners (`zookeeper.commitLogCount`).
     package var recentCountMax = 500
 
@@ -68,11 +74,13 @@ package struct RecoveryReport: Equatable, Sendable {
     package var passedOverZxids: [Zxid] = []
     /// The incomplete ends of logs that a crash had left, and that were cut off.
     package var repairs: [LogRepair] = []
-    /// The gaps in the log within an epoch.
-    package var gaps: [LogGap] = []
-    /// The number of transactions with a lower zxid than an earlier one, which is a fault of the
+    /// The missing transactions whose loss the operator has accepted, in words.
+    package var acceptedLoss: String?
+    /// The number of transactions that were applied after a later one, which is a fault of the
     /// log's writer.
     package var outOfOrderCount = 0
+    /// The first transaction from which on the tree does not have the digests in the log.
+    package var differsFrom: Zxid?
 
     /// Makes an empty report.
     package init() {}

@@ -34,6 +34,7 @@ extension DataDirectories {
         let cut = try findCut(after: target, logFiles, in: fileSystem)
         guard base.zxid == target || cut.last == target else { return .needsSnapshot }
 
+        try KnownZxids(beside: snapshots, in: fileSystem).keep(through: target)
         // Remove the snapshots first: while the log is complete, each of them belongs to the old
         // history.
         let beyond = snapshotFiles.filter {
@@ -56,8 +57,10 @@ extension DataDirectories {
     /// After a leader has sent its whole database, older logs and snapshots do not match the new
     /// history. To replay the old logs over it would restore transactions that the leader never
     /// had, and to fall back on an old snapshot would leave a gap.
+    ///
+    /// `isNotingZxid`: the zxid of the snapshot is added to the `KnownZxids`.
     package func keepOnlySnapshot(
-        _ kept: DataFile, in fileSystem: any FileSystem
+        _ kept: DataFile, in fileSystem: any FileSystem, isNotingZxid: Bool = false
     ) throws(StorageError) {
         guard try SnapshotProbe.isPlausible(kept, in: fileSystem) else {
             throw StorageError(
@@ -65,12 +68,15 @@ extension DataDirectories {
         }
         let others = try DataFile.list(.snapshot, in: snapshots, of: fileSystem)
             .filter { $0.name != kept.name }
+        let known = KnownZxids(beside: snapshots, in: fileSystem)
+        try known.keep(through: .zero)
         // Remove the log first. While the old history has a snapshot later than the new one, the
         // rest of the log would continue that snapshot, and leave a gap after the new one.
         try removeFromTheEnd(
             DataFile.list(.log, in: logs, of: fileSystem), in: fileSystem)
         for file in others { try fileSystem.remove(file.path) }
         try fileSystem.syncDirectory(snapshots)
+        if isNotingZxid { known.add(kept.zxid) }
     }
 
     private func removeFromTheEnd(

@@ -63,9 +63,9 @@ package struct LogRange: ~Copyable {
         var stretch = wanted
         let logs = try DataFile.list(.log, in: directories.logs, of: fileSystem)
         let files = DataFile.holding(from: stretch.start, of: logs)
-        stretch.snapshots = try DataFile.list(
-            .snapshot, in: directories.snapshots, of: fileSystem
-        ).map(\.zxid)
+        stretch.known =
+            try DataFile.list(.snapshot, in: directories.snapshots, of: fileSystem).map(\.zxid)
+            + KnownZxids(beside: directories.snapshots, in: fileSystem).read()
         var walk = try LogWalk(files, in: fileSystem, purpose: .live)
         while stretch.wantsMore, let record = try walk.next() {
             if isCancelled() { stretch.refusal = .cancelled } else { stretch.take(record) }
@@ -111,8 +111,8 @@ package struct LogRange: ~Copyable {
         let start: Zxid
         let end: Zxid
         let bytesMax: Int64
-        /// The zxids in the names of the snapshots.
-        var snapshots: [Zxid] = []
+        /// The zxids in the names of the snapshots, and the `KnownZxids`.
+        var known: [Zxid] = []
         var last: Zxid?
         var bytes: Int64 = 0
         var refusal: Refusal?
@@ -150,11 +150,12 @@ package struct LogRange: ~Copyable {
         /// Returns whether no transaction is missing between the two.
         ///
         /// If the last transactions of an earlier epoch are missing, the numbers show no gap. But
-        /// if they came with a leader's snapshot, the name of that snapshot shows it.
+        /// if they came with a leader's snapshot, the name of that snapshot shows it. If their log
+        /// was deleted, the known zxids do.
         private func isNext(_ zxid: Zxid, _ last: Zxid) -> Bool {
             if zxid == last.next { return true }
             guard zxid.epoch > last.epoch, zxid.counter == 1 else { return false }
-            return !snapshots.contains { $0 > last && $0 < zxid && !$0.isEpochStart }
+            return !known.contains { $0 > last && $0 < zxid && !$0.isEpochStart }
         }
     }
 }

@@ -13,9 +13,9 @@ package struct LogRepair: Equatable, Sendable {
     package let reason: String
 }
 
-/// A step in the log that skips zxids of one epoch.
+/// A step in the log that skips transactions.
 ///
-/// A gap alone is no damage, because a snapshot from the leader leaves one.
+/// A gap before the newest snapshot is no damage, because a snapshot from the leader leaves one.
 package struct LogGap: Equatable, Sendable {
     /// The last transaction before the gap.
     package let after: Zxid

@@ -60,6 +60,7 @@ package struct TransactionLog: ~Copyable, Sendable {
     /// The directory of the log files.
     package let directory: String
     private let options: Options
+    private let known: KnownZxids?
     private var file: OpenFile?
     private var batch = LogBatch()
     private var failure: StorageError?
@@ -69,9 +70,13 @@ package struct TransactionLog: ~Copyable, Sendable {
     package var fileSize: Int64 { file?.size ?? 0 }
 
     /// Makes a writer for `directory`; the first commit creates a file.
+    ///
+    /// The writer adds the ends of its files to `known`. That needs `isSyncForced`.
     package init(
-        in directory: String, of fileSystem: any FileSystem, options: Options = Options()
+        in directory: String, of fileSystem: any FileSystem, options: Options = Options(),
+        known: KnownZxids? = nil
     ) {
+        self.known = known
         self.directory = directory
         self.fileSystem = fileSystem
         self.options = options
@@ -109,12 +114,14 @@ package struct TransactionLog: ~Copyable, Sendable {
             throw error
         }
         guard let first = batch.firstZxid else { return lastDurable }
+        let beginsFile = file == nil
         do throws(StorageError) {
             try write(batch.records.bytes, first: first)
         } catch {
             failure = error
             throw error
         }
+        if beginsFile { known?.add(first) }
         lastDurable = batch.lastZxid
         batch.removeAll()
         if let limit = options.fileSizeMax, fileSize > limit { closeFile() }
@@ -225,7 +232,10 @@ package struct TransactionLog: ~Copyable, Sendable {
         closeFile()
     }
 
-    private mutating func closeFile() { file = nil }
+    private mutating func closeFile() {
+        if file != nil, let lastDurable { known?.add(lastDurable) }
+        file = nil
+    }
 
     private func checkNotPoisoned() throws(StorageError) {
         guard let failure else { return }
