@@ -17,7 +17,7 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
-        KIND is --peers, --ensemble, --planned, --recipes or --disasters
+        KIND is --peers, --ensemble, --planned, --recipes, --disasters or --files
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -45,7 +45,7 @@ struct Simulate {
             // The servers behave no differently with recipes, or if their disks are only imagined
             // to be lost.
             program.campaign.kinds =
-                serverKinds + (program.wantsDigests ? [] : [.recipes, .disasters])
+                serverKinds + (program.wantsDigests ? [] : [.recipes, .disasters, .files])
         }
         exit(program.run())
     }
@@ -64,6 +64,7 @@ struct Simulate {
             case "--planned": campaign.kinds.append(.planned)
             case "--recipes": campaign.kinds.append(.recipes)
             case "--disasters": campaign.kinds.append(.disasters)
+            case "--files": campaign.kinds.append(.files)
             default:
                 let value = arguments.popFirst() ?? ""
                 if argument == "--history" {

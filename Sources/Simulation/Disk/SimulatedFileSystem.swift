@@ -196,6 +196,18 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
         pendingNames.removeAll { $0.names.contains { isMeant($0.path) } }
     }
 
+    /// Gives each path the file of another path, or removes it for nil; durable at once.
+    ///
+    /// A server that has such a file open goes on writing to it.
+    package func rearrange(_ sources: [String: String?]) {
+        let before = names
+        pendingNames.removeAll { $0.names.contains { sources[$0.path] != nil } }
+        for (path, source) in sources {
+            names[path] = source.flatMap { before[$0] }
+            syncedNames[path] = names[path]
+        }
+    }
+
     /// Creates a file that is durable at once.
     package func install(_ content: [UInt8], at path: String) {
         let file = SimulatedFile()

@@ -88,6 +88,7 @@ extension EnsembleSimulation {
         case .latecomer: awaitLatecomer(&random)
         case .flippedBits: flipBits(host, &random)
         case .misdirectedWrite: misdirectWrite(host, &random)
+        case .lostFiles: loseFiles(host, &random)
         case .clockJump: server.clockError = random.number(-100_000...100_000)
         }
     }

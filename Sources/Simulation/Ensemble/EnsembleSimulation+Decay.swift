@@ -9,7 +9,7 @@ extension EnsembleSimulation {
     ///
     /// Only a minority of the voters may have damaged disks, and only after all servers have taken
     /// part in an epoch. Otherwise a server that has lost its data would look like a new one.
-    private func mayDecay(_ host: Int) -> Bool {
+    func mayDecay(_ host: Int) -> Bool {
         guard !isReconfiguring,
             servers.allSatisfy({ $0.disk?.currentEpoch ?? $0.knownEpoch > .zero })
         else { return false }

@@ -33,7 +33,7 @@ extension EnsembleSimulation {
             let disk = try SimulatedReplicaDisk(
                 server.fileSystem, server: server.id, durable: server.durable,
                 isNew: !server.hasLostData, preallocationMax: preallocationMax,
-                checker: storageChecker)
+                checker: storageChecker, isNotingZxids: losesFiles)
             server.membership = server.files.committed
             server.proposed = server.files.proposed
             let replica = Replica(
@@ -49,7 +49,7 @@ extension EnsembleSimulation {
             let takesSnapshot =
                 snapshotsAtStart && random.chance(1, in: 2) || server.takesSnapshotAtStart
             server.takesSnapshotAtStart = false
-            if takesSnapshot, replica.currentRole != .failed {
+            if takesSnapshot, replica.currentRole != .failed, !disk.lacksHistory {
                 disk.takeSnapshot(replica.databaseImage)
             }
             perform(host)
@@ -200,6 +200,7 @@ extension EnsembleSimulation {
     /// Performs the effects of a replica until there are no more.
     func perform(_ host: Int) {
         let server = servers[host]
+        checkLoss(server)
         while let replica = server.replica, replica.hasEffects {
             replica.drainOutput { id, bytes in
                 if let end = server.clientEnds[id] {

@@ -82,6 +82,8 @@ package final class EnsembleSimulation {
     private(set) var guests: RecipeGuests?
     /// The losses of disks that are only imagined; nil in most runs.
     private let disasters: Disasters?
+    /// Whether servers lose whole files in this run; only then do they keep their `KnownZxids`.
+    let losesFiles: Bool
     /// The last configuration that the operator has read, to avoid parsing the same text again.
     var consulted: (text: [UInt8], membership: Membership)?
     var isOperatorDone = false
@@ -110,7 +112,7 @@ package final class EnsembleSimulation {
         seed: UInt64, chaosTime: Int64? = nil, startTime: Int64 = 300_000,
         limits: RunLimits = RunLimits(), powerGoesAt: CrashPoint? = nil, isTraced: Bool = false,
         naming: ServerNaming = .plain, operator admin: (any SimulatedOperator)? = nil,
-        guestCount: Int = 0, hasDisasters: Bool = false
+        guestCount: Int = 0, hasDisasters: Bool = false, losesFiles: Bool = false
     ) {
         self.seed = seed
         self.powerGoesAt = powerGoesAt
@@ -121,6 +123,7 @@ package final class EnsembleSimulation {
         self.startTime = startTime
         self.isTraced = isTraced
         self.naming = naming
+        self.losesFiles = losesFiles
         self.disasters = hasDisasters ? Disasters(seed: seed) : nil
         self.packetChecker = PacketChecker(
             observersKeepLog: EnsembleSimulation.observersKeepLog(seed))
@@ -135,7 +138,8 @@ package final class EnsembleSimulation {
         }
         self.membership = Membership(version: 0, members: members)
         self.schedule = FaultSchedule(
-            EnsembleSimulation.faultKinds, random: random.fork(), limits: limits)
+            EnsembleSimulation.faultKinds + repeatElement(.lostFiles, count: losesFiles ? 12 : 0),
+            random: random.fork(), limits: limits)
         self.restlessness = [1, 1, 5, 20][random.below(4)]
         // The steps of a planned change are tested, so its servers take fewer snapshots.
         let counts = admin == nil ? [10, 60, 60] : [60, 60, 200]
@@ -328,7 +332,8 @@ package final class EnsembleSimulation {
 
     func fail(_ reason: String) {
         if failure == nil {
-            let kind = disasters != nil ? "disasters" : admin == nil ? "ensemble" : "planned"
+            let usual = losesFiles ? "files" : admin == nil ? "ensemble" : "planned"
+            let kind = disasters != nil ? "disasters" : usual
             failure = "\(kind) seed \(seed), \(now) us: \(reason)"
             trace { reason }
         }

@@ -33,24 +33,32 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     private let isNew: Bool
     /// The target of the last truncation, until the disk is read again.
     private var takenBackTo: Zxid?
+    private let isNotingZxids: Bool
+    /// Whether a recovery has found that files are gone.
+    private(set) var lacksHistory = false
+    /// The last transaction that was durable then, until the simulation takes it.
+    private var loss: Zxid?
 
     init(
         _ fileSystem: SimulatedFileSystem, server: ServerID = ServerID(0),
         durable: Zxid = .none, isNew: Bool = true, preallocationMax: Int64 = 0,
-        checker: StorageChecker? = nil
+        checker: StorageChecker? = nil, isNotingZxids: Bool = false
     ) throws(StorageError) {
         self.fileSystem = fileSystem
         self.server = server
         self.durable = durable
         self.isNew = isNew
         self.checker = checker
+        self.isNotingZxids = isNotingZxids
         fileSystem.activity = .starting
         defer { fileSystem.activity = nil }
         try directories.prepare(in: fileSystem)
         self.epochs = EpochFiles(directories, in: fileSystem)
         var options = TransactionLog.Options()
         options.preallocationMax = preallocationMax
-        self.log = TransactionLog(in: directories.logs, of: fileSystem, options: options)
+        let known = isNotingZxids ? KnownZxids(beside: directories.snapshots, in: fileSystem) : nil
+        self.log = TransactionLog(
+            in: directories.logs, of: fileSystem, options: options, known: known)
     }
 
     var queuedCount: Int { queue.count }
@@ -118,13 +126,26 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         var options = RecoveryOptions()
         options.recentCountMax = 20
         options.isCreatingDatabase = isNew
-        let report = try Recovery.run(directories, in: fileSystem, options: options, into: &sink)
+        options.isNotingZxids = isNotingZxids
+        let report: RecoveryReport
+        do throws(StorageError) {
+            report = try Recovery.run(directories, in: fileSystem, options: options, into: &sink)
+        } catch {
+            if error.lacksHistory {
+                (lacksHistory, loss, takenBackTo) = (true, durable, nil)
+                durable = .none
+            }
+            throw error
+        }
         checker?.recovered(server, report.recent, last: report.lastZxid, durable: durable)
         if let takenBackTo { checker?.tookBack(server, to: takenBackTo, last: report.lastZxid) }
         takenBackTo = nil
         durable = report.lastZxid
         return report
     }
+
+    /// Returns once what was durable when a recovery found that files are gone.
+    func takeLoss() -> Zxid? { loss.take() }
 
     func origin() throws(StorageError) -> EpochFiles.Origin { try epochs.origin() }
 
@@ -292,7 +313,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         var writer = try SnapshotFileWriter(zxid, in: directories.snapshots, of: fileSystem)
         try writer.append(body)
         let file = try writer.finish(trailer)
-        try directories.keepOnlySnapshot(file, in: fileSystem)
+        try directories.keepOnlySnapshot(file, in: fileSystem, isNotingZxid: isNotingZxids)
         durable = zxid
     }
 

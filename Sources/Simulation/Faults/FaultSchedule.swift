@@ -45,6 +45,8 @@ package enum Fault: String, CaseIterable, Sendable {
     case flippedBits
     /// The disk writes some data to the wrong place.
     case misdirectedWrite
+    /// Whole logs or snapshots are deleted, emptied or exchanged.
+    case lostFiles
 }
 
 /// A planned crash: the next server that sends a packet of this kind crashes after some more

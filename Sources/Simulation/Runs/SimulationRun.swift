@@ -12,6 +12,8 @@ package struct SimulationRun: Sendable {
         case recipes
         /// Complete servers, and what would be left if some of them lost their disks.
         case disasters
+        /// Complete servers that also lose whole logs and snapshots.
+        case files
     }
 
     /// The result of a run.
@@ -72,11 +74,12 @@ package struct SimulationRun: Sendable {
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
                 counts: simulation.counts)
-        case .ensemble, .planned, .recipes, .disasters:
+        case .ensemble, .planned, .recipes, .disasters, .files:
             let simulation = EnsembleSimulation(
                 seed: seed, limits: limits, isTraced: isTraced,
                 operator: kind == .planned ? PlannedChange(seed: seed) : nil,
-                guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters)
+                guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters,
+                losesFiles: kind == .files)
             let failure = simulation.run()
             return Report(
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
