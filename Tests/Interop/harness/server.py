@@ -13,6 +13,7 @@ from . import places
 from .waiting import eventually
 
 KINDS = ("aviary", "apache", "debian")
+# The tests start many servers for a short time. These options make the start fast, and the server slow.
 JVM = ["-Xmx256m", "-Xss512k", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
 # class_archive.py creates this file. A JVM that cannot use it, for example another version, starts without it.
 CLASS_ARCHIVE = pathlib.Path(places.TOOLS) / "zookeeper-3.9.5.jsa"
@@ -35,8 +36,11 @@ log4j.appender.F.layout.ConversionPattern=%d{{ISO8601}} %p %c{{1}} - %m%n
 """
 
 
-def java_command(kind, folder, log, main, *arguments, properties=()):
-    """Returns the command line for a program of Apache ZooKeeper that writes its log to the file `log`."""
+def java_command(kind, folder, log, main, *arguments, properties=(), options=None):
+    """Returns the command line for a program of Apache ZooKeeper that writes its log to the file `log`.
+
+    `options` replace those that the tests give to the JVM.
+    """
     if kind == "debian":
         names = ("zookeeper", "zookeeper-jute", "slf4j-log4j12", "slf4j-api", "log4j-1.2", "netty-all", "metrics-core", "snappy-java")
         jars = ":".join(p for p in (f"/usr/share/java/{n}.jar" for n in names) if os.path.exists(p))
@@ -48,8 +52,8 @@ def java_command(kind, folder, log, main, *arguments, properties=()):
     logging = pathlib.Path(folder) / "log4j.properties"
     logging.write_text(settings.format(log=log))
     archive = [f"-XX:SharedArchiveFile={CLASS_ARCHIVE}", "-Xlog:disable"] if kind == "apache" and CLASS_ARCHIVE.exists() else []
-    return ["java", *JVM, *archive, f"-D{key}=file:{logging}", *(f"-D{each}" for each in properties), "-Dznode.container.checkIntervalMs=3600000",
-            "-Dzookeeper.admin.enableServer=false", "-cp", jars, main, *map(str, arguments)]
+    return ["java", *(options or JVM + archive), f"-D{key}=file:{logging}", "-Dznode.container.checkIntervalMs=3600000",
+            *(f"-D{each}" for each in properties), "-Dzookeeper.admin.enableServer=false", "-cp", jars, main, *map(str, arguments)]
 
 
 class Server:
@@ -60,6 +64,8 @@ class Server:
 
     # What each server of ours in an ensemble has in its zoo.cfg, unless `config` says otherwise.
     OURS = {}
+    # The options of the JVM for each server of Apache ZooKeeper, if they are not those of the tests.
+    JAVA_OPTIONS = None
 
     def __init__(self, kind, folder, client_port, config, host="127.0.0.1", identity=None, members=(), properties=()):
         self.kind, self.host, self.client_port, self.identity = kind, host, client_port, identity
@@ -109,7 +115,7 @@ class Server:
         else:
             command = java_command(self.kind, self.folder, self.log_path,
                                    "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.cfg,
-                                   properties=self.properties)
+                                   properties=self.properties, options=Server.JAVA_OPTIONS)
         self.starts += 1
         environment = dict(os.environ, SERVER_JVMFLAGS=" ".join(f"-D{each}" for each in self.properties), **self.environment)
         with open(self.log_path, "ab") as out:
