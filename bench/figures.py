@@ -19,6 +19,8 @@ from typing import Any
 from peers import Etcd, Peers, eventually, load, places, trees
 
 MEBIBYTE = 1 << 20
+# A server is warm after so many rounds in which neither its rate nor its processor time got better by this factor.
+STEADY_ROUNDS, BETTER = 4, 1.03
 
 
 @dataclass
@@ -52,40 +54,51 @@ Targets = dict[str, tuple[str, Sequence[int]]]
 def processor_time(options: argparse.Namespace, name: str, targets: Targets, *words: object, tls: bool = False) -> Figures:
     """Measures the processor time that servers use for a request, and their rate. `targets` has addresses and processes by peer."""
     time_used, rate = Figure(f"{name}: processor time of a request", "µs"), Figure(f"{name}: requests a second", "", more_is_better=True)
+
+    def measure(peer: str) -> tuple[float, float]:
+        result = load(*targets[peer], *words, "--seconds", options.seconds, "--warmup", 0.3, tls=tls)
+        return result["server_cpu_us_per_op"], result.get("ops_per_s") or result["sessions_per_s"]
+    for peer in targets:
+        if peer in ("apache", "debian"):
+            warm(options, name, functools.partial(measure, peer))
+        else:
+            measure(peer)
     for _ in range(options.rounds):
-        for peer, (addresses, pids) in targets.items():
-            result = load(addresses, pids, *words, "--seconds", options.seconds, "--warmup", 0.3, tls=tls)
-            time_used.add(peer, result["server_cpu_us_per_op"])
-            rate.add(peer, result.get("ops_per_s") or result["sessions_per_s"])
+        for peer in targets:
+            microseconds, per_second = measure(peer)
+            time_used.add(peer, microseconds)
+            rate.add(peer, per_second)
     yield time_used
     yield rate
 
 
-def warm(options: argparse.Namespace, targets: Targets) -> None:
-    """Lets Java compile what the load uses."""
-    for addresses, pids in targets.values():
-        for operation in ("mixed:50", "get"):
-            load(addresses, pids, "--op", operation, "--connections", 16, "--pipeline", 8, "--count", options.warm, "--seconds", 60,
-                 "--warmup", 0)
+def warm(options: argparse.Namespace, name: str, measure: Callable[[], tuple[float, float]]) -> None:
+    """Repeats a load until its figures stop improving, because Java compiles what the load uses while it runs."""
+    least_time, best_rate, steady = float("inf"), 0.0, 0
+    for _ in range(options.warm):
+        microseconds, per_second = measure()
+        steady = 0 if microseconds * BETTER < least_time or per_second > best_rate * BETTER else steady + 1
+        least_time, best_rate = min(least_time, microseconds), max(best_rate, per_second)
+        if steady == STEADY_ROUNDS:
+            return
+    if options.write:
+        raise SystemExit(f"{name}: Apache ZooKeeper still got faster after {options.warm} rounds; give more with --warm")
+    print(f"{name}: Apache ZooKeeper may not be warm after {options.warm} rounds", flush=True)
 
 
-def one_server(peers: Peers, options: argparse.Namespace) -> Targets:
+def one_server(peers: Peers) -> Targets:
     servers = {kind: peers.server(kind) for kind in peers.kinds}
-    targets: Targets = {kind: (s.address, [s.process.pid]) for kind, s in servers.items()}
-    warm(options, targets)
-    return targets
+    return {kind: (s.address, [s.process.pid]) for kind, s in servers.items()}
 
 
-def three_servers(peers: Peers, options: argparse.Namespace) -> Targets:
+def three_servers(peers: Peers) -> Targets:
     ensembles = {kind: peers.ensemble(kind).start().wait_ready() for kind in peers.kinds}
-    targets: Targets = {kind: (e.addresses, [s.process.pid for s in e]) for kind, e in ensembles.items()}
-    warm(options, targets)
-    return targets
+    return {kind: (e.addresses, [s.process.pid for s in e]) for kind, e in ensembles.items()}
 
 
 def reads(peers: Peers, options: argparse.Namespace) -> Figures:
     """`get` of 100 bytes from one server, by 16 clients."""
-    targets = one_server(peers, options)
+    targets = one_server(peers)
     yield from processor_time(options, "get, 16 requests at a time", targets, "--op", "get", "--connections", 16, "--pipeline", 16)
     floor = peers.floor()
     yield from processor_time(options, "get, one at a time", {**targets, "floor": (floor.address, floor.pids)},
@@ -95,7 +108,6 @@ def reads(peers: Peers, options: argparse.Namespace) -> Figures:
 def tls(peers: Peers, options: argparse.Namespace) -> Figures:
     """The same over TLS."""
     servers = {kind: peers.server(kind, tls=True) for kind in peers.kinds}
-    warm(options, {kind: (s.address, [s.process.pid]) for kind, s in servers.items()})
     targets: Targets = {kind: (f"127.0.0.1:{s.config['secureClientPort']}", [s.process.pid]) for kind, s in servers.items()}
     for depth, name in ((16, "16 requests at a time"), (1, "one at a time")):
         yield from processor_time(options, f"get over TLS, {name}", targets, "--op", "get", "--connections", 16, "--pipeline", depth, tls=True)
@@ -103,7 +115,7 @@ def tls(peers: Peers, options: argparse.Namespace) -> Figures:
 
 def writes(peers: Peers, options: argparse.Namespace) -> Figures:
     """`set` on three servers, by 16 clients."""
-    targets = three_servers(peers, options)
+    targets = three_servers(peers)
     floor = peers.floor(disks=3)
     targets["floor"] = (floor.address, floor.pids)
     for size, text in ((100, "100 B"), (8192, "8 KiB")):
@@ -113,7 +125,7 @@ def writes(peers: Peers, options: argparse.Namespace) -> Figures:
 
 def sessions(peers: Peers, options: argparse.Namespace) -> Figures:
     """Sessions that are opened and closed at once, on three servers."""
-    targets = three_servers(peers, options)
+    targets = three_servers(peers)
     floor = peers.floor(disks=3)
     yield from processor_time(options, "a session, 128 at a time", {**targets, "floor": (floor.address, floor.pids)},
                               "--op", "connect", "--connections", 128)
@@ -122,11 +134,11 @@ def sessions(peers: Peers, options: argparse.Namespace) -> Figures:
 def single(peers: Peers, options: argparse.Namespace) -> Figures:
     """One client that writes, and waits for each answer. The client uses the leader."""
     words = ("--op", "set", "--connections", 1, "--pipeline", 1)
-    targets = one_server(peers, options)
+    targets = one_server(peers)
     floor = peers.floor(disks=1)
     yield from processor_time(options, "one client's set, one server", {**targets, "floor": (floor.address, floor.pids)}, *words)
     peers.clear()
-    targets = three_servers(peers, options)
+    targets = three_servers(peers)
     for kind, ensemble in zip(peers.kinds, list(peers.running)):
         targets[kind] = (ensemble.leader().address, targets[kind][1])
     floor = peers.floor(disks=3)
@@ -250,7 +262,7 @@ def memory(peers: Peers, options: argparse.Namespace) -> Figures:
     """The memory of a server without data, and of a znode with 100 bytes."""
     idle, each = Figure("memory of a server without data", "MB"), Figure("memory of a znode with 100 bytes", "B")
     for kind in peers.kinds:
-        server = peers.server(kind, environment={"_JAVA_OPTIONS": "-Xmx4g"})
+        server = peers.server(kind)
         before = used(kind, server.process.pid)
         idle.add(kind, resident(server.process.pid) / MEBIBYTE)
         load(server.address, [server.process.pid], "--op", "create", "--count", options.znodes, "--connections", 16, "--pipeline", 64,

@@ -31,8 +31,12 @@ from harness.ensemble import Ensemble  # noqa: E402
 from harness.server import Server  # noqa: E402
 from harness.waiting import eventually  # noqa: E402
 
-__all__ = ["Etcd", "Peers", "eventually", "load", "places", "trees"]
+__all__ = ["JAVA_OPTIONS", "Etcd", "Peers", "eventually", "load", "places", "trees"]
 NETTY = "org.apache.zookeeper.server.NettyServerCnxnFactory"
+# What zkServer.sh and zkEnv.sh of 3.9.5 give to the JVM of a server.
+JAVA_OPTIONS = ["-Xmx1000m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:OnOutOfMemoryError=kill -9 %p", "-Dcom.sun.management.jmxremote",
+                "-Dcom.sun.management.jmxremote.local.only=false"]
+Server.JAVA_OPTIONS = JAVA_OPTIONS
 
 
 def built(name: str, source: str, *options: str) -> pathlib.Path:
@@ -159,7 +163,7 @@ class Peers:
         self.number += 1
         return self.folder / f"{kind}-{self.number}"
 
-    def server(self, kind: str, tls: bool = False, environment: dict[str, str] | None = None) -> Server:
+    def server(self, kind: str, tls: bool = False) -> Server:
         config: dict[str, object] = {}
         if tls:
             authority = Authority(self.place("certificates"))
@@ -167,7 +171,6 @@ class Peers:
             config = {"secureClientPort": places.free_port(), "ssl.clientAuth": "none", "ssl.keyStore.location": store,
                       "ssl.trustStore.location": authority.certificate, "serverCnxnFactory": NETTY}
         server = Server(kind, self.place(kind), places.free_port(), config)
-        server.environment = environment or {}
         self.running.append(server)
         return server.start().wait_serving()
 

@@ -2,7 +2,7 @@
 """Measures Aviary and Apache ZooKeeper under the same load in one run.
 
     make bench                                   all figures
-    bench/run.py --rounds 1 --seconds 1 reads    some figures, quickly
+    bench/run.py --seconds 1 --warm 3 reads      some figures, quickly
     bench/run.py --check                         fails if a ratio is worse than the committed one
     bench/run.py --write                         writes the ratios, the README's figures and Documentation/SPEED.md
 
@@ -16,13 +16,14 @@ import json
 import os
 import pathlib
 import platform
+import shlex
 import statistics
 import subprocess
 import sys
 
 import figures
 from figures import Figure
-from peers import Peers, places
+from peers import JAVA_OPTIONS, Peers, places
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 RATIOS = ROOT / "bench/ratios.json"
@@ -32,7 +33,8 @@ README = ROOT / "README.md"
 BEGIN, END = "<!-- figures of bench/run.py -->\n", "<!-- end of the figures -->\n"
 COLUMNS = {"aviary": "Aviary", "apache": "Apache ZooKeeper 3.9.5", "debian": "ZooKeeper 3.8 of Debian", "etcd": "etcd 3.4", "floor": "floor"}
 # The figures that the README shows.
-SHOWN = ("get, 16 requests at a time: requests a second", "set 100 B on three servers, 16 at a time: requests a second",
+SHOWN = ("get, 16 requests at a time: requests a second", "get, one at a time: requests a second",
+         "set 100 B on three servers, 16 at a time: requests a second", "one client's set, three servers: requests a second",
          "the leader's process is killed: next write", "the leader is frozen: next write", "memory of a znode with 100 bytes")
 # The spread of a figure that is measured only once, such as memory.
 LONE_SPREAD = 0.05
@@ -81,6 +83,7 @@ def write(found: list[Figure], reference: str) -> None:
     ratios.update({figure.name: [round(each, 4) for each in figure.costs(reference)] for figure in found if figure.costs(reference)})
     RATIOS.write_text(json.dumps(ratios, indent=1, sort_keys=True) + "\n")
     machine = f"{os.cpu_count()} processors, {platform.system()} {platform.machine()}"
+    java = subprocess.run(["java", "--version"], capture_output=True, text=True, check=True).stdout.split()[1]
     PAGE.write_text(f"""# Speed
 
 `bench/run.py --write` has measured these figures and written this page, on {machine}. All servers ran on that
@@ -88,9 +91,16 @@ machine, with one disk, and took turns under the same load. The values are media
 another machine.
 
 {table(found, ["aviary", reference, "etcd", "floor"])}
+- **Apache ZooKeeper** runs on Java {java}, with the options that `zkServer.sh` gives it:
+  `{shlex.join(JAVA_OPTIONS)}`.
+  Before each load is measured, it runs until {figures.STEADY_ROUNDS} rounds in a row have improved neither the rate nor the processor time
+  by {figures.BETTER - 1:.0%}. The figures of starts and failovers come from servers without load.
+- 16 connections make the **load**, except for one client and for sessions. Each keeps 16 requests or one under way.
+- The load generator shares the processors with the servers. Aviary serves all requests in one thread, and Apache ZooKeeper in several. So
+  on a machine with many cores, Apache ZooKeeper may reach higher rates; this was not measured.
 - **floor** is a small program in C that does only what the machine must do for such a request: `bench/floor.c`.
 - **etcd** gets its writes through its HTTP gateway, one connection for each client.
-- The **memory** of a znode is measured with a million of them.
+- The **memory** of a znode is measured with a million of them: the resident memory of Aviary, and the heap of Java after a collection.
 - **Processor time** is that of all servers together, including the time in the kernel.
 - A **frozen** leader stands for a host that has lost its power or its network: no connection is closed.
 
@@ -108,7 +118,7 @@ def main() -> int:
     parser.add_argument("--reference", choices=("apache", "debian"), default="apache")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3)
-    parser.add_argument("--warm", type=int, default=60000, help="requests before anything is measured")
+    parser.add_argument("--warm", type=int, default=60, help="the most rounds of each load that warm Apache ZooKeeper")
     parser.add_argument("--kills", type=int, default=10)
     parser.add_argument("--znodes", type=int, default=1000000)
     parser.add_argument("--check", action="store_true")
