@@ -4,7 +4,7 @@
     Tests/run.py quick      everything that a change needs: 'make test'
     Tests/run.py all        the long proofs as well: 'make test-all'
     Tests/run.py unit       the Swift tests alone, those that FILTER names: 'make unit FILTER=TidyTests'
-    Tests/run.py 3/10       the third tenth of the long proofs, as '.ci/run' takes them in turn
+    Tests/run.py 3/10       the third tenth of the long proofs
 
 Unit tests, quick interoperability tests and the simulator use a build of their own, with assertions. Its machines are optimized:
 simulated ensembles take seconds in it, and minutes in a plain debug build. Long interoperability tests use the release. TEST_BUILD names
@@ -157,7 +157,7 @@ def stages(part: str) -> list[Stage]:
         hunt = ("nice", "Tests/mutants.py", "--verdict", simulate, "400")
         found.append(Stage("mutants", lambda: [plain(*hunt, *mutants(simulate)[turn - 1::count])], ("simulator",)))
         # The unit tests simulate the recipes.
-        kinds = ("--peers", "--ensemble", "--planned")
+        kinds = ("--peers", "--ensemble", "--planned", "--files")
         found.append(Stage("seeds", lambda: [plain("nice", simulate, *kinds, "--first", str(first), "--seeds", str(seeds))], ("mutants",)))
     return found
 
