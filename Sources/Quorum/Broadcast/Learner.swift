@@ -311,7 +311,16 @@ struct Learner {
         }
         let epoch = packet.zxid.epoch
         guard epoch >= context.history.acceptedEpoch || Mutant.staleEpochFollowed.isOn else {
-            endAndRest("the leader's epoch \(epoch) is older than the one promised", &context)
+            // A backup begins a new part by itself.
+            let remedy =
+                context.isBackup(context.settings.myID)
+                ? ""
+                : ". If this repeats: stop this server, move its version-2 folders away, and start "
+                    + "it. It then copies the leader's data"
+            endAndRest(
+                "the leader's epoch \(epoch) is older than the one promised, "
+                    + "\(context.history.acceptedEpoch) in version-2/acceptedEpoch" + remedy,
+                &context)
             return
         }
         var answer: Int32 = -1
