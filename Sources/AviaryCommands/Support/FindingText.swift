@@ -23,12 +23,17 @@ struct FindingText {
         }
     }
 
-    /// The findings, each with its remedy on the next line, and a final line that counts them.
+    /// The findings with their remedies, and a final line that counts them.
+    ///
+    /// Findings with the same remedy stand together, and the remedy follows once.
     var text: String {
         let errors = findings.count { $0.severity == .error }
         let warnings = findings.count { $0.severity == .warning } + shownBefore
-        let lines = findings.flatMap { finding in
-            [mark(finding.severity) + finding.text, "         \(finding.remedy)"]
+        var lines: [String] = []
+        var shown: Set<String> = []
+        for remedy in findings.map(\.remedy) where shown.insert(remedy).inserted {
+            lines += findings.filter { $0.remedy == remedy }.map { mark($0.severity) + $0.text }
+            lines.append("         \(remedy)")
         }
         guard findings.contains(where: { $0.severity != .hint }) else {
             let end =
