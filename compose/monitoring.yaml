@@ -1,5 +1,5 @@
 # Three servers and Prometheus, which reads their metrics: http://localhost:9090 shows them. Clients connect to
-# localhost:2181, 2182 and 2183. Dashboards and alerts that were made for ZooKeeper work: the names are the same.
+# localhost:2181, 2182 and 2183. Dashboards and alerts work if they use Apache ZooKeeper's own metric names.
 # Only this machine can connect. To serve others, remove 127.0.0.1 from the ports.
 x-server: &server
   image: ${AVIARY_IMAGE:-aviary}

@@ -128,7 +128,25 @@ extension Doctor {
                     "server \(server.id) has data of epoch \(own), but the ensemble is in epoch "
                         + "\(highest): the data belongs to another ensemble",
                     remedy: verb("replace \(server.id)")))
+        } else if let epoch = epochBeforePromise(of: server), let accepted = server.acceptedEpoch {
+            findings.append(
+                Finding(
+                    "epochs-wrong", .error, server: server.id,
+                    "server \(server.id) has promised epoch \(accepted) in \(server.data.path)"
+                        + "/version-2/acceptedEpoch, but the ensemble is in epoch \(epoch): the "
+                        + "server cannot follow the leader",
+                    remedy: replacement(of: server)))
         }
         return findings
+    }
+
+    /// Returns the epoch of the ensemble if the server stays out because it has promised a later one.
+    func epochBeforePromise(of server: ServerFacts) -> Int? {
+        let serving = facts.servers.filter { $0.mode != nil }
+        guard server.mode == nil, serving.contains(where: { $0.mode == "leader" }),
+            let promised = server.acceptedEpoch,
+            let epoch = serving.compactMap(\.acceptedEpoch).max(), promised > epoch
+        else { return nil }
+        return epoch
     }
 }

@@ -77,18 +77,6 @@ extension Doctor {
                 + "to its 4lw.commands.whitelist")
     }
 
-    /// Returns what the server has warned of in its log.
-    private func examineWarnings(_ server: ServerFacts) -> [Finding] {
-        EarlyWarning.allCases.filter { server.earlyWarnings[$0.rawValue, default: 0] > 0 }.map {
-            Finding(
-                "trouble-ahead", .warning, server: server.id,
-                "server \(server.id) warns: \($0.text)",
-                remedy: facts.isExternal
-                    ? byHand("read the log of server \(server.id): a line with WARN says which one")
-                    : verb("logs \(server.id)") + "   # a line with WARN says which one")
-        }
-    }
-
     func examineProcess(_ server: ServerFacts) -> [Finding] {
         guard server.isRunning else {
             let isHarmless =
@@ -118,13 +106,16 @@ extension Doctor {
         }
         guard server.mode != nil else {
             if facts.isExternal { return [unanswered(server)] }
+            // No restart changes a promise.
+            let remedy =
+                epochBeforePromise(of: server) == nil
+                ? verb("restart \(server.id)") + "   # why: " + verb("logs \(server.id)")
+                : replacement(of: server)
             return [
                 Finding(
                     "server-silent", .error, server: server.id,
                     "server \(server.id) runs but answers no clients",
-                    remedy: margin.mayFail == nil
-                        ? bringBackMajority
-                        : verb("restart \(server.id)") + "   # why: " + verb("logs \(server.id)"))
+                    remedy: margin.mayFail == nil ? bringBackMajority : remedy)
             ]
         }
         var findings: [Finding] = []
@@ -135,7 +126,6 @@ extension Doctor {
                     "server \(server.id) is \(lag) transactions behind the leader",
                     remedy: verb("wait --for synced") + "   # if needed with a larger --timeout"))
         }
-        findings += examineWarnings(server)
         if !server.pending.isEmpty {
             findings.append(
                 Finding(

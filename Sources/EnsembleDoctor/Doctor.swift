@@ -17,6 +17,7 @@ package struct Doctor: Sendable {
         }
         let doctor = Doctor(facts: facts)
         if let finding = doctor.examineRecovery() { return [finding] }
+        let known = doctor.examineTrees() + doctor.examineWarnings()
         let all =
             facts.servers.flatMap { doctor.examine($0) } + doctor.ofReachable.compareServers()
             + doctor.examineClocks() + doctor.examineMembers() + doctor.examineOperator()
@@ -28,7 +29,8 @@ package struct Doctor: Sendable {
                         + "corrected that")
             }
         let isLost = doctor.isDataOfMajorityLost
-        return (isLost ? doctor.withoutEmptyStarts(all) : all).enumerated().sorted { left, right in
+        let findings = (isLost ? doctor.withoutEmptyStarts(all) : all) + known
+        return findings.enumerated().sorted { left, right in
             let order = { (finding: Finding) in
                 isLost && finding.code == "no-quorum" || finding.code == "restore-interrupted"
                     ? (0, 0) : (finding.severity.rank, finding.server ?? Int.max)

@@ -49,6 +49,8 @@ package struct DoctorFacts: Equatable, Sendable {
     package var backup: BackupFact?
     /// Whether the leader has an observer that is no member.
     package var hasUnknownObserver = false
+    /// The servers in groups with equal trees, the largest first; empty if no two trees differ.
+    package var treeGroups: [[Int]] = []
 
     /// Creates the facts of an ensemble.
     package init(ensemble: String, wanted: Membership, servers: [ServerFacts]) {
@@ -65,5 +67,6 @@ extension ServerFacts {
         configurationVersion = seen.configurationVersion
         self.lag = lag
         earlyWarnings = seen.earlyWarnings
+        warnings = seen.warnings
     }
 }

@@ -63,6 +63,7 @@ package struct DoctorVisit {
         facts.openRecovery = ensemble.folder.openRecovery
         facts.specOnRecord = ensemble.folder.staleSpecFile == nil ? ensemble.folder.specFile : nil
         facts.hasUnknownObserver = status.hasUnknownObserver
+        facts.treeGroups = status.treeGroups()
         facts.canGrow = ensemble.spec.runtime != "ssh"
         if ensemble.spec.runtime == "process" { facts.openFilesMax = MachineProbe.openFilesMax }
         if ensemble.folder.operatorCredential != nil {

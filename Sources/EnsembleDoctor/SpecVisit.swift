@@ -171,6 +171,7 @@ package struct SpecVisit {
         let spec = spec
         let status = EnsembleStatus.external(spec)
         facts.hasUnknownObserver = status.hasUnknownObserver
+        facts.treeGroups = status.treeGroups()
         let lags = status.lags { EnsembleStatus.external(spec) }
         let texts = FourLetterClient.ask(
             folders.map {

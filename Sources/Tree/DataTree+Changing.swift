@@ -61,6 +61,7 @@ extension DataTree {
         digest &+= digest(of: index)
         if slab[parent].childCount % DataTree.childCountStep == 0 { noteNewChildren(of: parent) }
         if data?.byteCount ?? 0 >= largeSize - 4 { noteLargeData(of: index) }
+        if stat.cversion >= SequenceCounters.high { noteHighCounter(of: index) }
         return index
     }
 
@@ -105,6 +106,9 @@ extension DataTree {
             slab[parent].firstChild = next
         }
         slab[parent].childCount &-= 1
+        if slab[index].stat.cversion >= SequenceCounters.high {
+            large.counters.znodes.remove(index)
+        }
         slab.free(index)
     }
 
@@ -119,6 +123,7 @@ extension DataTree {
         digest &+= digest(of: index)
         contentSize += slab.contentSize(of: index)
         if data?.byteCount ?? 0 >= largeSize - 4 { noteLargeData(of: index) }
+        if stat.cversion >= SequenceCounters.high { noteHighCounter(of: index) }
     }
 
     /// Replaces the ACL of a znode, and takes over one reference to the new one.
@@ -138,5 +143,6 @@ extension DataTree {
         let content = contentDigest(of: index)
         digest = digest &- content.withStat(slab[index].stat) &+ content.withStat(stat)
         slab.replaceStat(of: index, with: stat)
+        if stat.cversion >= SequenceCounters.high { noteHighCounter(of: index) }
     }
 }

@@ -27,6 +27,7 @@ struct LargeZnodes {
     private(set) var found: [LargeZnode] = []
     /// The number of children at which the size of a list was last estimated.
     private var added: [ZnodeIndex: Int] = [:]
+    var counters = SequenceCounters()
 
     /// Whether the size of a list must be estimated.
     ///
@@ -61,7 +62,9 @@ extension DataTree {
     private static let nameCountMax = 100_000
 
     /// Whether znodes have become large since the last call of `takeLargeZnodes`.
-    package var hasLargeZnodes: Bool { !large.found.isEmpty }
+    ///
+    /// It is also true while `takeCounterNews` has news.
+    package var hasLargeZnodes: Bool { !large.found.isEmpty || large.counters.hasNews }
 
     /// Returns the znodes that have become large since the last call.
     ///

@@ -1,6 +1,7 @@
 import AviaryJute
 import AviaryRecords
 import Configuration
+import ServerProbes
 import Storage
 import Testing
 
@@ -120,6 +121,15 @@ struct DoctorTests {
         .server("server-silent") { $0.mode = nil },
         .server("server-behind") { $0.lag = 100_000 },
         .server("trouble-ahead") { $0.earlyWarnings = ["watches": 1] },
+        .server("counter-ending") { $0.warnings = [ServerWarning(.counters, "/a")] },
+        .server("counter-ended") { $0.warnings = [ServerWarning(.counters, "/a", isError: true)] },
+        .server("certificate-ending") { $0.warnings = [ServerWarning(.certificates, "a.pem")] },
+        .server("certificate-ended") {
+            $0.warnings = [ServerWarning(.certificates, "a.pem", isError: true)]
+        },
+        .server("files-damaged") { $0.warnings = [ServerWarning(.files, "log.1")] },
+        .server("acl-unknown") { $0.warnings = [ServerWarning(.acls, "/a")] },
+        Fault("tree-differs") { $0.treeGroups = [[1, 2], [3]] },
         .server("restart-pending") { $0.pending = [SettingChange("tickTime", "2000", "500")] },
         .server("clock-differs") { $0.clock = ClockFact(ahead: -9, doubt: 0.1) },
         .server("data-unknown") {

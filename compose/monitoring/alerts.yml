@@ -27,9 +27,16 @@ groups:
         for: 5m
         annotations: {summary: "{{ $labels.instance }} uses over 80 % of its memory"}
       - alert: TroubleAhead
-        expr: early_warnings{job="zookeeper"} > 0
+        expr: early_warnings{job="zookeeper", key!~"tree|certificates"} > 0
         for: 5m
         annotations: {summary: "{{ $labels.instance }} warns about its {{ $labels.key }}: see its log"}
+      - alert: TreeDiffers
+        expr: early_warnings{job="zookeeper", key="tree"} > 0 or increase(digest_mismatches_count{job="zookeeper"}[10m]) > 0
+        annotations: {summary: "{{ $labels.instance }} has other data than the leader: type aviary doctor"}
+      - alert: CertificateExpires
+        expr: early_warnings{job="zookeeper", key="certificates"} > 0
+        for: 5m
+        annotations: {summary: "a certificate of {{ $labels.instance }} expires within 30 days, or has expired: see its log"}
       - alert: ConnectionsRefused
         expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} refuses connections: see maxClientCnxns"}

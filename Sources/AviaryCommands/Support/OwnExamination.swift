@@ -27,7 +27,8 @@ struct OwnExamination: Sendable {
     /// Returns the findings about an ensemble of this machine's launcher; nil if its files cannot be read.
     static func findings(of spec: EnsembleSpec, in folder: EnsembleFolder) -> [ConsoleFinding]? {
         let ensemble = ManagedEnsemble(checking: spec, in: folder)
-        guard let facts = try? DoctorVisit(ensemble, isPassive: true).facts() else { return nil }
+        guard var facts = try? DoctorVisit(ensemble, isPassive: true).facts() else { return nil }
+        facts.readCertificates(of: ensemble)
         return Doctor.examine(facts).map { finding in
             ConsoleFinding(
                 code: finding.code, isError: finding.severity == .error, server: finding.server,

@@ -25,7 +25,9 @@ struct CheckCommand: AsyncParsableCommand {
             var visit = SpecVisit(
                 read, file: spec, home: place.home,
                 binary: Program.path)
-            let findings = Doctor.examine(try await visit.facts())
+            var facts = try await visit.facts()
+            facts.readCertificates(of: read)
+            let findings = Doctor.examine(facts)
             try FindingText(findings, shownBefore: warningCount).show(output)
         }
     }

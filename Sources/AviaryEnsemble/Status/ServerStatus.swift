@@ -42,8 +42,16 @@ package struct ServerStatus: Sendable {
     package var slowRequests: Int?
     /// Their milliseconds by what they have waited for; empty if the server does not tell them.
     package var slowTimes: [String: Int] = [:]
-    /// The number of early warnings by kind (`answers`, `disks`, `watches`); empty if there is none.
+    /// The number of early warnings by kind; empty if there is none.
     package var earlyWarnings: [String: Int] = [:]
+    /// The sentences of these warnings, as far as the server tells them.
+    package var warnings: [ServerWarning] = []
+    /// The digest of the server's tree at its last zxid.
+    private(set) var digests = TreeDigests()
+    /// Learners only: the digest of the leader's tree at that zxid.
+    private(set) var leaderDigests = TreeDigests()
+    /// The host and the port for clients.
+    let address: (host: String, port: Int)
     /// Leader only: the number of learners that are up to date.
     var syncedCount: Int?
     /// Leader only: the number of observers that are up to date.
@@ -118,6 +126,7 @@ package struct ServerStatus: Sendable {
         group = server.group
         weight = server.weight ?? 1
         clientAddress = "\(HostName.bracketed(folder.clientHost)):\(server.ports.client)"
+        address = (folder.clientHost, server.ports.client)
         pid = isElsewhere ? nil : ServerProcess(folder).pid
         problem = folder.site.problem
         usage = pid.flatMap { folder.site.usage(of: folder, $0) }
@@ -149,6 +158,9 @@ package struct ServerStatus: Sendable {
             let count = answer.figures.count("zk_\(kind)_early_warnings") ?? 0
             if count > 0 { earlyWarnings[kind] = count }
         }
+        warnings = answer.figures.warnings
+        digests = TreeDigests(answer.figures["zk_tree_digest"])
+        leaderDigests = TreeDigests(answer.figures["zk_leader_tree_digest"])
         read(configuration: answer.configuration)
     }
 

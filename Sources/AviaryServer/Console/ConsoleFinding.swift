@@ -86,14 +86,6 @@ extension ConsoleFinding {
                         code: "server-behind", isError: false, server: server.id,
                         text: "server \(server.id) lacks \(lag) transactions"))
             }
-            for warning in EarlyWarning.allCases
-            where server.glance.earlyWarnings[warning.rawValue, default: 0] > 0 {
-                findings.append(
-                    ConsoleFinding(
-                        code: "trouble-ahead", isError: false, server: server.id,
-                        text: "server \(server.id) warns: \(warning.text). A line with WARN in its "
-                            + "log says which one"))
-            }
             if let time = server.glance.syncAverage, time > syncMax {
                 findings.append(
                     ConsoleFinding(
@@ -103,6 +95,23 @@ extension ConsoleFinding {
                             + "(dataLogDir)"))
             }
         }
-        return findings
+        findings += warnings(of: servers)
+        return findings.filter(\.isError) + findings.filter { !$0.isError }
+    }
+
+    /// Returns one finding for each kind of warning, however many servers have it.
+    private static func warnings(of servers: [ShownServer]) -> [ConsoleFinding] {
+        EarlyWarning.allCases.compactMap { kind in
+            let ids = servers.filter { $0.glance.earlyWarnings[kind.rawValue, default: 0] > 0 }.map(
+                \.id)
+            guard !ids.isEmpty else { return nil }
+            let names = ids.map(String.init).joined(separator: ", ")
+            return ConsoleFinding(
+                code: kind == .tree ? "tree-differs" : "trouble-ahead", isError: kind == .tree,
+                server: ids.count == 1 ? ids[0] : nil,
+                text:
+                    "\(ids.count == 1 ? "server" : "servers") \(names): \(kind.text). The log says more"
+            )
+        }
     }
 }

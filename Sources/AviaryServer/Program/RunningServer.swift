@@ -146,6 +146,7 @@ final class RunningServer {
         schedulePurge(disk, loop)
         watchMemory(loop)
         if guest == nil { watchDisks(host) }
+        if guest == nil { watchCertificates(host) }
         administer(host)
     }
 

@@ -44,7 +44,7 @@ extension Replica {
             let sizes = disk.sizes()
             return "datadir_size: \(sizes.data)\nlogdir_size: \(sizes.log)\n"
         case .hash:
-            return database.digests.map { "\($0.zxid.hex): \(Int64(bitPattern: $0.digest))\n" }
+            return comparableDigests.map { "\($0.zxid.hex): \(Int64(bitPattern: $0.digest))\n" }
                 .joined()
         case .wchs: return report.watchSummaryText
         case .wchc: return report.watchesByConnectionText

@@ -173,20 +173,6 @@ extension Replica {
         }
     }
 
-    private func compareDigest(_ transaction: Transaction) {
-        guard let digest = transaction.digest,
-            database.differs(from: digest, at: transaction.header.zxid)
-        else { return }
-        metrics.add(.digestMismatchesCount)
-        if metrics[.digestMismatchesCount] == 1 {
-            log(
-                .error,
-                "The tree differs from the leader's after \(transaction.header.zxid): digest "
-                    + "\(tree.digest), not \(digest.treeDigest). Restart this server with an "
-                    + "empty data directory to copy the ensemble's.")
-        }
-    }
-
     /// Applies a transaction that the quorum has committed.
     func deliver(_ proposal: Proposal) {
         if let known = writes.take(proposal.zxid) { return apply(known) }

@@ -22,7 +22,7 @@ struct ServerReport {
     var observers: [LearnerFigures] { server.peer?.observerFigures ?? [] }
 
     var tree: DataTree { server.tree }
-    var digests: [DigestLogEntry] { Array(server.database.digests) }
+    var digests: [DigestLogEntry] { server.comparableDigests }
     var newestSnapshot: (zxid: Zxid, seconds: Int64)? { server.database.newestSnapshot }
     /// The bytes of the snapshots and of the log on disk.
     var fileSizes: (data: Int64, log: Int64) { server.disk.sizes() }
@@ -38,6 +38,9 @@ struct ServerReport {
     var stopwatch: RoleStopwatch { server.stopwatch }
     var slowRequests: SlowRequestLog { server.slowRequests }
     var warnings: EarlyWarnings { server.warnings }
+    var standingWarnings: [(kind: String, all: [StandingWarning])] { server.standingWarnings }
+    /// The texts that the doctor reads: warnings and digests.
+    var doctorSamples: [MetricSample] { server.warningSamples + server.digestSamples }
     var disks: [String: DiskForecast] { server.disks }
     var spans: (sent: Int64, dropped: Int64) { server.spans }
 

@@ -1,14 +1,20 @@
 import AviaryRecords
 import Tree
 
-/// Znodes that will cause trouble if they go on growing.
+/// What the server warns of: `StandingWarnings.swift` tells it.
 ///
-/// Each is reported once, and again only after the danger was over for a while.
+/// A znode that will cause trouble if it grows is reported once, and again only after the danger
+/// was over for a while.
 struct EarlyWarnings {
     /// What clients do with a znode: they read its data, or list its children.
-    struct Subject: Hashable {
+    struct Subject: Hashable, Comparable {
         let path: Path
         let registry: WatchRegistry
+
+        static func < (left: Subject, right: Subject) -> Bool {
+            guard left.path == right.path else { return left.path < right.path }
+            return left.registry == .data && right.registry != .data
+        }
     }
 
     /// The state of a znode when it was last found too large.
@@ -29,6 +35,19 @@ struct EarlyWarnings {
 
     private(set) var answers: [Subject: Finding] = [:]
     private(set) var crowds: [Subject: Finding] = [:]
+    /// What the start has cut off, passed over or found missing in the data files: a sentence for each.
+    ///
+    /// Every client can read the sentences in `mntr`, so they name files and no znodes.
+    var fileProblems: [String] = []
+    /// The znodes that have no known ACL.
+    var znodesWithoutACL: [Path] = []
+    /// The certificates in use that expire soon, or have expired.
+    var certificates: [StandingWarning] = []
+    /// The earliest end of a certificate that the server needs, in seconds since 1970.
+    var certificateEnd: Int64?
+    /// The high sequence counters that the log has named, and whether they were used up then.
+    var loggedCounters: [Path: Bool] = [:]
+    var comparison: DigestComparison?
 
     /// Records a large answer; returns whether it must be reported.
     mutating func found(answer finding: Finding, about subject: Subject) -> Bool {

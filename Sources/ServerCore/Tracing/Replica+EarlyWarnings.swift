@@ -26,6 +26,7 @@ extension Replica {
     /// has read.
     @inline(never)
     func checkLargeZnodes() {
+        checkCounters()
         for znode in tree.takeLargeZnodes() {
             guard let index = tree.find(znode.path) else { continue }
             let count = tree.childCount(of: index)

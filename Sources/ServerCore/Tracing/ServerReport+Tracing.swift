@@ -5,10 +5,7 @@ import AviaryJute
 extension ServerReport {
     /// The present number of early warnings of each kind.
     var earlyWarnings: [(kind: String, count: Int64)] {
-        [
-            ("answers", warnings.answers.count), ("disks", disks.count { $0.value.danger != nil }),
-            ("watches", warnings.crowds.count),
-        ].map { ($0, Int64($1)) }
+        standingWarnings.map { ($0.kind, Int64($0.all.count)) }
     }
 
     var tracingSamples: [MetricSample] {
@@ -28,6 +25,10 @@ extension ServerReport {
         samples += disks.sorted { $0.key < $1.key }.map {
             MetricSample("disk_free_bytes", label: ByteString($0.key), .gauge($0.value.freeBytes))
         }
-        return samples
+        if let end = warnings.certificateEnd {
+            let left = end - now.wallMilliseconds / 1000
+            samples.append(MetricSample("certificate_seconds_left", .gauge(left)))
+        }
+        return samples + doctorSamples
     }
 }

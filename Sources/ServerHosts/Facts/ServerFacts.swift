@@ -1,6 +1,7 @@
 package import AviaryRecords
 package import Configuration
 package import EnsemblePlan
+package import ServerProbes
 package import Storage
 
 /// The state of one directory.
@@ -97,6 +98,8 @@ package struct ServerFacts: Equatable, Sendable {
     package var lag: Int?
     /// The number of early warnings in the server's log that still hold, by kind.
     package var earlyWarnings: [String: Int] = [:]
+    /// The warnings with their znode or file.
+    package var warnings: [ServerWarning] = []
     /// The version of the configuration that the server uses, in hexadecimal.
     package var configurationVersion: String?
     /// Changed settings that the server learns only by a restart.

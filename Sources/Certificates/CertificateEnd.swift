@@ -1,0 +1,86 @@
+// The dates at which the certificates of a server expire.
+
+import AviaryRecords
+package import Configuration
+import NIOSSL
+package import Storage
+import SwiftASN1
+import X509
+
+/// The end of one certificate in a key store or a trust store.
+package struct CertificateEnd: Equatable, Sendable {
+    /// The time before the end from which a server warns, in seconds.
+    private static let warnedAhead: Int64 = 30 * 86_400
+
+    private let file: String
+    private let subject: String
+    /// The end, in seconds since 1970.
+    package let time: Int64
+    /// Whether the server cannot do without the certificate.
+    ///
+    /// This is false for a further CA in the trust store, which nothing may use any more.
+    package let isNeeded: Bool
+
+    /// Reads the certificates of one kind of port.
+    ///
+    /// Of several certificates with one subject, the latest counts: a renewed CA often stands beside the
+    /// former one. A server's own certificate always counts.
+    package static func read(
+        _ settings: TLSSettings, prefix: String, in fileSystem: any FileSystem
+    ) throws(TLSProblem) -> [CertificateEnd] {
+        let chain = try TLSFiles.identity(
+            settings.keyStore, prefix + "keyStore.location", in: fileSystem
+        ).chain
+        var trusted: [NIOSSLCertificate] = []
+        if settings.trustStore.location != nil {
+            trusted = try TLSFiles.trust(
+                settings.trustStore, prefix + "trustStore.location", in: fileSystem)
+        }
+        let issuers = chain.compactMap { parsed($0)?.issuer }
+        let isOnly = Set(trusted.map(name)).count == 1
+        let own = chain.map { CertificateEnd($0, in: settings.keyStore, isNeeded: true) }
+        let others = trusted.map { certificate in
+            let isIssuer = parsed(certificate).map { issuers.contains($0.subject) } ?? false
+            return CertificateEnd(
+                certificate, in: settings.trustStore, isNeeded: isOnly || isIssuer)
+        }
+        func isRenewed(_ end: CertificateEnd, in all: [CertificateEnd]) -> Bool {
+            all.contains { $0.subject == end.subject && $0.time > end.time }
+        }
+        var ends = Array(own.prefix(1))
+        ends += own.dropFirst().filter { !isRenewed($0, in: own + others) }
+        ends += others.filter { !isRenewed($0, in: others) }
+        return ends
+    }
+
+    private init(_ certificate: NIOSSLCertificate, in store: TLSSettings.Store, isNeeded: Bool) {
+        self.file = store.location ?? ""
+        self.subject = CertificateEnd.name(certificate)
+        self.time = Int64(certificate.notValidAfter)
+        self.isNeeded = isNeeded
+    }
+
+    private static func name(_ certificate: NIOSSLCertificate) -> String {
+        let bytes = (try? certificate.toDERBytes()) ?? []
+        return LogText.short(AviaryRecords.DistinguishedName.subject(of: bytes) ?? "without a name")
+    }
+
+    private static func parsed(_ certificate: NIOSSLCertificate) -> Certificate? {
+        (try? certificate.toDERBytes()).flatMap { try? Certificate(derEncoded: $0) }
+    }
+
+    /// Returns the warning about this certificate; nil if its end is more than 30 days away.
+    ///
+    /// `now`: seconds since 1970.
+    package func warning(at now: Int64) -> (text: String, isError: Bool)? {
+        guard time - now < CertificateEnd.warnedAhead else { return nil }
+        let parts = CalendarDate.parts(milliseconds: time * 1000)
+        let hasEnded = now > time
+        return (
+            "the certificate \(subject) in \(file) \(hasEnded ? "expired" : "expires") on "
+                + "\(parts.date) \(parts.clock) UTC: TLS connections that need it "
+                + (hasEnded ? "fail" : "will fail"),
+            hasEnded && isNeeded
+        )
+    }
+}

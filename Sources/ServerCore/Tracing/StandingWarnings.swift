@@ -1,0 +1,141 @@
+// What a server knows to be wrong, for as long as it holds.
+//
+// The log has each warning once. The metric `early_warnings` counts them by kind. `mntr` has their
+// sentences, and the doctor reads them there. Every client can ask for `mntr`, so a sentence names only
+// znodes that every client may know. It has no figure that differs between servers: the doctor merges
+// equal sentences.
+
+import AviaryJute
+import AviaryRecords
+import Tree
+
+/// One thing that is wrong, or soon will be.
+package struct StandingWarning: Equatable, Sendable {
+    /// The sentence; if there is a znode, the part after its name.
+    let text: String
+    /// Whether clients or servers fail already.
+    let isError: Bool
+    /// The znode with which the sentence begins.
+    private(set) var znode: Path?
+
+    /// Creates a warning that names no znode.
+    package init(_ text: String, isError: Bool = false) {
+        self.text = text
+        self.isError = isError
+    }
+
+    init(about znode: Path, _ text: String, isError: Bool = false) {
+        self.init(text, isError: isError)
+        self.znode = znode
+    }
+}
+
+extension Replica {
+    /// The most sentences of one kind in `mntr`.
+    private static let toldCountMax = 10
+
+    /// The warnings that hold now, by kind; `EarlyWarning` has the same kinds for the launcher.
+    var standingWarnings: [(kind: String, all: [StandingWarning])] {
+        let acls = warnings.znodesWithoutACL.map {
+            StandingWarning(about: $0, "has no known ACL: clients get error -5 for it")
+        }
+        let tree = StandingWarning("its tree differs from the leader's", isError: true)
+        return [
+            ("acls", acls), ("answers", answerWarnings), ("certificates", warnings.certificates),
+            ("counters", counterWarnings), ("disks", diskWarnings),
+            ("files", warnings.fileProblems.map { StandingWarning($0) }),
+            ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
+        ]
+    }
+
+    /// The sentences of the warnings, such as `zk_answers_finding_1  warning: /a has …`.
+    var warningSamples: [MetricSample] {
+        standingWarnings.flatMap { kind, all in
+            let told = (all.filter(\.isError) + all.filter { !$0.isError })
+                .prefix(Replica.toldCountMax)
+            return told.enumerated().map { place, warning in
+                // Some monitors refuse all of `mntr` if a value does not begin with a letter or digit.
+                let start = warning.isError ? "error: " : "warning: "
+                let name = warning.znode.map { publicName(of: $0) + " " } ?? ""
+                let line = String(warning.text.map { $0.isWhitespace ? " " : $0 })
+                return MetricSample("\(kind)_finding_\(place + 1)", .text(start + name + line))
+            }
+        }
+    }
+
+    /// Returns what a client without credentials may know of a path.
+    private func publicName(of path: Path) -> String {
+        let visible = admits([]) ? visiblePath(path, credentials: []) : Path.root
+        return visible == path ? path.inLog : "a znode below \(visible.inLog) (the log names it)"
+    }
+
+    private var answerWarnings: [StandingWarning] {
+        warnings.answers.keys.sorted().map { subject in
+            let what = subject.registry == .child ? "a list of children" : "data"
+            return StandingWarning(
+                about: subject.path,
+                "has \(what) near or above jute.maxbuffer: above it, clients cannot read the znode")
+        }
+    }
+
+    private var watchWarnings: [StandingWarning] {
+        warnings.crowds.keys.sorted().map { subject in
+            let what = subject.registry == .child ? "children" : "data"
+            return StandingWarning(
+                about: subject.path,
+                "has so many watches on its \(what) that all clients wait after the next change")
+        }
+    }
+
+    private var diskWarnings: [StandingWarning] {
+        disks.filter { $0.value.danger != nil }.keys.sorted().map {
+            StandingWarning("the disk of \($0) will soon be full")
+        }
+    }
+
+    // MARK: Sequence counters
+
+    private var counterWarnings: [StandingWarning] {
+        tree.highCounters.map {
+            StandingWarning(about: $0.path, Replica.counterText($0.isUsedUp), isError: $0.isUsedUp)
+        }
+    }
+
+    private static func counterText(_ isUsedUp: Bool) -> String {
+        (isUsedUp
+            ? "has used up its sequence numbers: all"
+            : "has used over 1.9 billion of its 2.1 billion sequence numbers: after the last, all")
+            + " new sequential children get the same number, which breaks locks and queues"
+    }
+
+    /// Logs the counters that have become high, or have reached their end.
+    func checkCounters() {
+        guard tree.takeCounterNews() else { return }
+        let before = warnings.loggedCounters
+        warnings.loggedCounters = [:]
+        for (path, isUsedUp) in tree.highCounters {
+            warnings.loggedCounters[path] = isUsedUp
+            guard before[path] != isUsedUp else { continue }
+            log(
+                isUsedUp ? .error : .warning,
+                "\(path.inLog) \(Replica.counterText(isUsedUp)). Stop its clients, delete the "
+                    + "znode, and create it again")
+        }
+    }
+
+    // MARK: Certificates
+
+    /// Takes the state of the certificates in use, and logs new warnings.
+    ///
+    /// `end`: the earliest end of a certificate that the server needs, in seconds since 1970.
+    package func examined(certificates: [StandingWarning], end: Int64?) {
+        for warning in certificates where !warnings.certificates.contains(warning) {
+            log(
+                warning.isError ? .error : .warning,
+                "TLS: \(warning.text). Renew the file, then restart the server unless it reloads "
+                    + "certificates")
+        }
+        warnings.certificates = certificates
+        warnings.certificateEnd = end
+    }
+}
