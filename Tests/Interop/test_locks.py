@@ -232,6 +232,8 @@ def terminal(server, aviary):
     def start(verb, *words, script=False):
         pid, screen = pty.fork()
         if pid == 0:
+            # Under nohup the tests ignore SIGHUP. A program in a terminal of its own does not.
+            signal.signal(signal.SIGHUP, signal.SIG_DFL)
             place = f"localhost:{server.client_port}"
             os.environ.update(aviary.environment, AVIARY=places.aviary_binary(), SERVER=place)
             if script:
