@@ -1,6 +1,7 @@
 package import ArgumentParser
 import Configuration
 import ServerProbes
+import Specs
 
 #if canImport(Darwin)
     import Darwin
@@ -16,9 +17,16 @@ package struct AviaryCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "aviary",
         abstract: "A whole ZooKeeper ensemble in one binary.",
+        discussion: """
+            A first ensemble:
+              aviary up --detach             start three servers
+              aviary cli create /hello you   write a znode
+              aviary status                  see which server leads
+              aviary down                    stop the servers, and keep the data
+            """,
         version: "0.1.0",
         subcommands: [
-            HealthCommand.self, EntrypointCommand.self, HostServiceCommand.self, CommandGuard.self,
+            EntrypointCommand.self, HostServiceCommand.self, CommandGuard.self,
             BackupObserverCommand.self, ConsoleRelayCommand.self, AdminPassageCommand.self,
         ],
         groupedSubcommands: [
@@ -33,12 +41,14 @@ package struct AviaryCommand: AsyncParsableCommand {
                 name: "Look",
                 subcommands: [
                     StatusCommand.self, ConsoleCommand.self, TopCommand.self, LogsCommand.self,
-                    WaitCommand.self, ListCommand.self, UseCommand.self, CLICommand.self,
+                    WaitCommand.self, ListCommand.self, UseCommand.self, HealthCommand.self,
+                    CheckCommand.self, DoctorCommand.self,
                 ]),
             CommandGroup(
                 name: "Use",
                 subcommands: [
-                    LockCommand.self, ElectCommand.self, WatchCommand.self, TreeCommand.self,
+                    CLICommand.self, LockCommand.self, ElectCommand.self, WatchCommand.self,
+                    TreeCommand.self,
                 ]),
             CommandGroup(
                 name: "Change",
@@ -48,12 +58,11 @@ package struct AviaryCommand: AsyncParsableCommand {
                     LeaderCommand.self, TakeoverCommand.self,
                 ]),
             CommandGroup(
-                name: "Examine",
-                subcommands: [
-                    CheckCommand.self, DoctorCommand.self, HistoryCommand.self, LogCommand.self,
-                    SnapshotCommand.self, BackupCommand.self, RestoreCommand.self,
-                    RecoverCommand.self,
-                ]),
+                name: "Back up and recover",
+                subcommands: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self]),
+            CommandGroup(
+                name: "Read data files",
+                subcommands: [HistoryCommand.self, LogCommand.self, SnapshotCommand.self]),
             CommandGroup(
                 name: "Write files",
                 subcommands: [
@@ -92,29 +101,31 @@ package struct AviaryCommand: AsyncParsableCommand {
             Program.note("aviary: \(complaint)")
             exit(withError: ExitCode(ExitStatus.failed.rawValue))
         }
-        let name = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+        let name = Program.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
         if name == "nc" {
-            exit(withError: ExitCode(NetworkCat.run(Array(CommandLine.arguments.dropFirst()))))
+            exit(withError: ExitCode(NetworkCat.run(Array(Program.arguments.dropFirst()))))
         }
         if name == "curl" {
-            exit(withError: ExitCode(Curl.run(Array(CommandLine.arguments.dropFirst()))))
+            exit(withError: ExitCode(Curl.run(Array(Program.arguments.dropFirst()))))
         }
         if Container.scripts.contains(name) {
-            await run(["entrypoint", name] + CommandLine.arguments.dropFirst())
+            await run(["entrypoint", name] + Program.arguments.dropFirst())
             return
         }
-        let words = Array(CommandLine.arguments.dropFirst())
+        let words = Array(Program.arguments.dropFirst())
         if words == ["--version"] {
             // Scripts take standard output for the version.
             Program.show(configuration.version)
             Program.note(origin(commit: commit, tag: tag))
             return
         }
-        if let word = words.first, let complaint = unknownVerb(word) ?? negativeNumber(words) {
+        if let word = words.first,
+            let complaint = shellCommand(words) ?? unknownVerb(word) ?? negativeNumber(words)
+        {
             Program.note("aviary: \(complaint)")
             exit(withError: ExitCode(ExitStatus.misused.rawValue))
         }
-        await run(nil)
+        await run(words)
     }
 
     /// Returns the lines that say what the program was built from.
@@ -125,7 +136,7 @@ package struct AviaryCommand: AsyncParsableCommand {
     }
 
     /// Runs the verb that these arguments name, and ends the program if it fails.
-    private static func run(_ arguments: [String]?) async {
+    private static func run(_ arguments: [String]) async {
         do {
             var command = try await asyncParseAsRoot(arguments)
             if var verb = command as? any AsyncParsableCommand {
@@ -157,6 +168,23 @@ package struct AviaryCommand: AsyncParsableCommand {
         default: return nil
         }
     }
+
+    /// Returns the message for a command of the ZooKeeper shell that was typed without `cli`.
+    static func shellCommand(_ words: [String]) -> String? {
+        guard let word = words.first else { return nil }
+        let hasPath = zip(words, words.dropFirst()).contains { $0 != "--dir" && $1.hasPrefix("/") }
+        // Without a znode, these words are about ensembles.
+        let isAboutZnode = hasPath && ["ls", "create", "delete", "rm"].contains(word)
+        guard isAboutZnode || shellCommands.contains(word) else { return nil }
+        let typed = [word == "rm" ? "delete" : word] + words.dropFirst().map(ShellWord.quoted)
+        return "znodes are read and written with the ZooKeeper shell. Type: aviary cli "
+            + typed.joined(separator: " ")
+    }
+
+    private static let shellCommands: Set<String> = [
+        "get", "set", "stat", "deleteall", "getAcl", "setAcl", "getEphemerals",
+        "getAllChildrenNumber", "setquota", "listquota", "delquota",
+    ]
 
     /// Returns the message for an unknown verb; the parser would only call it unexpected.
     static func unknownVerb(_ word: String) -> String? {

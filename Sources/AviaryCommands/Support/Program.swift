@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryEnsemble
+import ServerProbes
 
 #if canImport(Darwin)
     import Darwin
@@ -11,6 +12,26 @@ import AviaryEnsemble
 
 /// This program and its terminal.
 enum Program {
+    /// The command line, beginning with the name of the program.
+    ///
+    /// On Linux, Swift looks for it beside the environment. It finds nothing after a preloaded library
+    /// has set a variable, because that moves the environment.
+    static let arguments: [String] = {
+        guard CommandLine.arguments.isEmpty else { return CommandLine.arguments }
+        let descriptor = Platform.open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC, 0)
+        guard descriptor >= 0 else { return [] }
+        defer { _ = Platform.close(descriptor) }
+        var bytes: [UInt8] = []
+        var buffer = [UInt8](repeating: 0, count: 4096)
+        while true {
+            let count = unsafe read(descriptor, &buffer, buffer.count)
+            guard count > 0 else { break }
+            bytes += buffer[..<count]
+        }
+        return bytes.split(separator: 0, omittingEmptySubsequences: false).dropLast()
+            .map { String(decoding: $0, as: UTF8.self) }
+    }()
+
     /// The path of the running binary.
     static var path: String {
         #if canImport(Darwin)
@@ -23,7 +44,7 @@ enum Program {
         #else
             var buffer = [CChar](repeating: 0, count: 4096)
             let count = unsafe readlink("/proc/self/exe", &buffer, buffer.count)
-            guard count > 0 else { return CommandLine.arguments[0] }
+            guard count > 0 else { return arguments.first ?? "aviary" }
             let path = String(
                 decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
             // The kernel adds this mark if a newer build has replaced the file.
