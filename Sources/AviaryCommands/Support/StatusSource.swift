@@ -13,6 +13,14 @@ struct StatusSource {
     /// Asks the servers for their status.
     let look: () -> EnsembleStatus
 
+    /// Looks at servers that aviary did not start.
+    init(external spec: EnsembleSpec) {
+        own = nil
+        external = spec
+        name = spec.name
+        look = { EnsembleStatus.external(spec) }
+    }
+
     /// Finds the ensemble of a spec or with that name; without `path`, the ensemble of the options.
     init(_ path: String?, _ options: EnsembleOptions) throws {
         var options = options

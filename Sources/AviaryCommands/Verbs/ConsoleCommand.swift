@@ -2,7 +2,9 @@ import ArgumentParser
 import AviaryEnsemble
 import EnsemblePlan
 import ServerHosts
+import ServerProbes
 import Specs
+import Storage
 
 /// The verb `aviary console [NAME] [--print]`.
 struct ConsoleCommand: ParsableCommand {
@@ -14,7 +16,9 @@ struct ConsoleCommand: ParsableCommand {
             ensemble, its znodes, sessions and locks. You are signed in as the operator.
             """)
 
-    @Argument(help: "The ensemble, as with --ensemble.")
+    @Argument(
+        help: "The ensemble, as with --ensemble, or its spec.",
+        completion: .file(extensions: ["yaml", "yml"]))
     var name: String?
 
     @OptionGroup var ensemble: EnsembleOptions
@@ -60,6 +64,20 @@ struct ConsoleCommand: ParsableCommand {
     }
 
     private func find() throws -> ManagedEnsemble {
+        if let name, !ensemble.place.home.names.contains(name),
+            name.contains("/") || (try? POSIXFileSystem().exists(name)) == true
+        {
+            let source = try StatusSource(name, ensemble)
+            if let own = source.own { return own }
+            let server = source.external?.servers.first
+            let place = ServerPlace(
+                host: server?.clientHost ?? server?.host ?? "HOST",
+                port: server?.ports.admin ?? 8080)
+            throw Complaint(
+                "aviary did not start the servers of \(source.name), so it cannot sign you in. A "
+                    + "server of Aviary has its console at its admin port, such as "
+                    + "http://\(place.text)/console", .misused)
+        }
         do { return try ensemble.find(name) } catch let error as EnsembleError {
             guard name == nil, ensemble.name == nil else { throw error }
             throw error.adding(

@@ -15,7 +15,7 @@ struct DoctorCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: "The spec, if aviary did not start the servers (runtime external).",
+        help: "The spec or HOST:PORT, if aviary did not start the servers.",
         completion: .file(extensions: ["yaml", "yml"]))
     var spec: String?
 
@@ -29,14 +29,18 @@ struct DoctorCommand: AsyncParsableCommand {
         try await Program.run {
             var options = ensemble
             if let spec {
-                let (read, warningCount) = try SpecFile.examine(spec)
+                let running = try await ExistingServers.running(at: spec)
+                let (read, warningCount) = try running.map { ($0, 0) } ?? SpecFile.examine(spec)
                 if read.runtime == "external" {
                     // Servers that aviary did not start cannot be repaired from here.
                     var visit = SpecVisit(read, file: spec, home: ensemble.place.home)
                     var facts = try await visit.facts()
                     facts.lookForBackups(in: ensemble.place.home)
-                    return try FindingText(Doctor.examine(facts), shownBefore: warningCount)
-                        .show(output)
+                    // A backup needs a spec, so an address says nothing about one.
+                    let findings = Doctor.examine(facts).filter {
+                        running == nil || $0.code != "no-backup"
+                    }
+                    return try FindingText(findings, shownBefore: warningCount).show(output)
                 }
                 options.name = options.name ?? read.name
             }
@@ -61,7 +65,7 @@ struct DoctorCommand: AsyncParsableCommand {
     private func examine(_ found: ManagedEnsemble) throws -> [Finding] {
         var facts = try DoctorVisit(found).facts()
         facts.lookForBackups(of: found.folder, in: ensemble.place.home)
-        return Doctor.examine(facts)
+        return Finding.shadowedPorts(of: found) + Doctor.examine(facts)
     }
 
     private func mend(_ repair: Finding.Repair, _ found: inout ManagedEnsemble) throws {

@@ -7,7 +7,9 @@ import Specs
 struct DownCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "down", abstract: "Stop an ensemble and keep its data.",
-        discussion: "--purge deletes its folder and all data in it.")
+        discussion:
+            "--purge deletes its folder and all data in it, without a question unless you add --ask."
+    )
 
     @Argument(
         help: "The ensemble, as with --ensemble.", completion: .shellCommand("aviary ls --names"))
@@ -19,9 +21,13 @@ struct DownCommand: ParsableCommand {
     @Flag(name: .long, help: "Delete the data, too.")
     var purge = false
 
+    @Flag(name: .long, help: "With --purge: ask for the name of the ensemble first.")
+    var ask = false
+
     func run() throws {
         try Program.run {
             var found = try ensemble.find(name)
+            if purge, ask { try confirm(found.folder.name) }
             let interruption = Interruption()
             found.announceLoss(found.servers.map(\.server.id))
             var left: [String] = []
@@ -47,6 +53,13 @@ struct DownCommand: ParsableCommand {
             if !purge { Program.note("To start it again: aviary up --ensemble \(name)") }
             for line in left { Program.note(line) }
             if purge { noteOutside(chosen, left: found.chosenDirectories.own) }
+        }
+    }
+
+    private func confirm(_ name: String) throws {
+        Program.noteWithoutNewline("This deletes all data of \(name). To continue, type its name: ")
+        guard readLine() == name else {
+            throw Complaint("that is not the name \(name), so nothing was stopped or deleted")
         }
     }
 

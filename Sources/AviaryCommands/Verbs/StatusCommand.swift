@@ -3,13 +3,13 @@ import AviaryEnsemble
 import EnsemblePlan
 
 /// The verb `aviary status [--json] [--watch]`.
-struct StatusCommand: ParsableCommand {
+struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show every server, and how many may fail.",
         discussion: "Exit code 69 if the ensemble has no quorum.")
 
     @Argument(
-        help: "The ensemble, as with --ensemble; or the spec of servers with runtime external.",
+        help: "The ensemble, as with --ensemble; its spec; or HOST:PORT of any running server.",
         completion: .file(extensions: ["yaml", "yml"]))
     var spec: String?
 
@@ -19,9 +19,11 @@ struct StatusCommand: ParsableCommand {
     @Flag(name: .long, help: "Update every second, until Ctrl-C.")
     var watch = false
 
-    func run() throws {
-        try Program.run {
-            let found = try StatusSource(spec, ensemble)
+    func run() async throws {
+        try await Program.run {
+            let running = try await ExistingServers.running(at: spec)
+            let found =
+                try running.map(StatusSource.init(external:)) ?? StatusSource(spec, ensemble)
             if watch { return LiveView(output, isAboutLoad: false, look: found.look).run() }
             let status = found.look()
             output.show(

@@ -1,3 +1,4 @@
+internal import EnsemblePlan
 package import ServerHosts
 internal import ServerProbes
 package import Specs
@@ -103,7 +104,14 @@ package struct ManagedEnsemble {
     package func status() -> EnsembleStatus {
         RemoteSite.connect(servers)
         let now = MonotonicClock.seconds()
-        return EnsembleStatus(name: folder.name, servers: ServerStatus.ask(servers), time: now)
+        var status = EnsembleStatus(
+            name: folder.name, servers: ServerStatus.ask(servers), time: now)
+        // During a restore, a server can be without data for a moment.
+        if status.leader == nil, folder.hasBegun, !folder.hasOpenRestore {
+            status.withoutData = zip(servers, status.servers)
+                .filter { $1.mode == nil && $1.problem == nil && $0.hasNoData }.map(\.1.id)
+        }
+        return status
     }
 
     /// Starts every server that does not run, with ports that no other process can take from it.
@@ -202,74 +210,6 @@ package struct ManagedEnsemble {
         }
     }
 
-    mutating func reserve(
-        _ place: Int, mayMove: Bool
-    ) throws(EnsembleError) -> [(name: String, socket: PortReservation)] {
-        let server = spec.servers[place]
-        let use = Sites.site(of: server, in: spec).reservesPorts
-        if use == .elsewhere { return [] }
-        let isLocal = ["localhost", "127.0.0.1"].contains(server.host)
-        let standard = server.ports.client
-        var reserved: [(name: String, socket: PortReservation)] = []
-        var wanted: [(String, WritableKeyPath<Ports, Int>)] = [("client", \.client)]
-        // In a network of its own, the other ports cannot collide with those of this machine.
-        if use == .handedOver { wanted += [("election", \.election), ("quorum", \.quorum)] }
-        for (name, key) in wanted {
-            let port = server.ports[keyPath: key]
-            let isLoopback = isLocal && name != "client"
-            let detoured = DetouredPort(rawValue: name).flatMap { name in
-                detour?.take(name, port, of: server.id, orAny: mayMove)
-            }
-            guard
-                let socket = detoured
-                    ?? PortReservation.take(port, isLoopback: isLoopback, orAny: mayMove)
-            else {
-                let isForbidden = errno == EACCES
-                for each in reserved { each.socket.close() }
-                guard !isForbidden else {
-                    throw EnsembleError(
-                        "port \(port), the \(name) port of server \(server.id), can only be opened by "
-                            + "root. Choose a port above 1023 in the spec: servers, ports, \(name)")
-                }
-                throw EnsembleError(
-                    "port \(port), the \(name) port of server \(server.id), is taken by "
-                        + (folder.holder(of: port)
-                            ?? "another program: 'ss -tanp sport = :\(port)' shows it. Stop it, or "
-                            + "choose another port in the spec: servers, ports, \(name). "
-                            + "(After a connection has ended, its port stays in use for a "
-                            + "minute)"))
-            }
-            spec.servers[place].ports[keyPath: key] = socket.port
-            // A server that opens the port itself must find it free.
-            if use == .lookedAt { socket.close() } else { reserved.append((name, socket)) }
-        }
-        if mayMove { chooseOtherPorts(place, shift: spec.servers[place].ports.client - standard) }
-        return reserved
-    }
-
-    /// Chooses free ports for services that clients do not look for at a certain port.
-    ///
-    /// The server binds these ports itself, so nothing reserves them. They move as far as the client
-    /// port, which is reserved: so ensembles that start at the same time do not choose the same ones. Only the port for
-    /// TLS stays if it is free, because clients look for it.
-    private mutating func chooseOtherPorts(_ place: Int, shift: Int) {
-        let open = spec.servers[place].openServices.names
-        for (name, key) in Ports.services where open.contains(name) {
-            guard let port = spec.servers[place].ports[keyPath: key] else { continue }
-            // The range of `PortReservation.take` is 5000 ports long.
-            var free: PortReservation?
-            for candidate in stride(from: port + shift, to: 65536, by: 5000)
-            where free == nil && candidate > 0 && name != "secureClient" {
-                free = .take(candidate, isLoopback: false, orAny: false)
-            }
-            guard let socket = free ?? .take(port, isLoopback: false, orAny: true) else {
-                continue
-            }
-            spec.servers[place].ports[keyPath: key] = socket.port
-            socket.close()
-        }
-    }
-
     /// Returns why the servers that do not run could not start now.
     ///
     /// Nothing is started, and no port stays reserved.
@@ -320,7 +260,7 @@ package struct ManagedEnsemble {
         let server = servers[place]
         guard try server.site.look(server) == nil else { return false }
         try settleHistory()
-        let sockets = try reserve(place, mayMove: false)
+        let sockets = try reserve(place, mayMove: false, isRestart: server.state == .member)
         defer { for each in sockets { each.socket.close() } }
         try server.write(in: server.fileSystem)
         try launch(server, sockets)
@@ -386,6 +326,19 @@ package struct ManagedEnsemble {
     /// Whether an operator stopped the server on purpose, so that it must stay stopped.
     package func isMeantToBeStopped(_ server: ServerFolder) -> Bool {
         server.isStoppedOnPurpose
+    }
+}
+
+extension ServerFolder {
+    /// Whether the server has neither a snapshot nor a log.
+    fileprivate var hasNoData: Bool {
+        [dataDirectory, server.dataLogDir ?? dataDirectory].allSatisfy { directory in
+            let path = directory + "/version-2"
+            if (try? fileSystem.exists(path)) == false { return true }
+            // A directory that this user may not read can have data.
+            guard let names = try? fileSystem.list(path) else { return false }
+            return !names.contains { $0.hasPrefix("snapshot.") || $0.hasPrefix("log.") }
+        }
     }
 }
 

@@ -14,6 +14,8 @@ package struct EnsembleStatus: Sendable {
     package let servers: [ServerStatus]
     /// The monotonic time of the observation, in seconds.
     package let time: Double
+    /// The ids of servers that have lost their data; only known while there is no leader.
+    var withoutData: [Int] = []
 
     /// Creates the status that these servers have shown.
     package init(name: String, servers: [ServerStatus], time: Double) {
@@ -111,6 +113,12 @@ package struct EnsembleStatus: Sendable {
     package var summary: String {
         let quorum = quorum
         guard quorum.mayFail == nil else { return quorum.text }
+        if isDataOfMajorityLost {
+            let names = withoutData.map(String.init).joined(separator: ", ")
+            let subject = withoutData.count == 1 ? "Server \(names) has" : "Servers \(names) have"
+            return "\(quorum.text). Clients get no answers. \(subject) no data, so a start does "
+                + "not help. To see what is left: aviary recover --ensemble \(name)"
+        }
         if servers.allSatisfy(\.hasStopped) {
             return "\(name) is stopped. Start it: aviary up --ensemble \(name)"
         }
@@ -124,6 +132,15 @@ package struct EnsembleStatus: Sendable {
         let names = ids.map { String($0.id) }.joined(separator: " ")
         return "\(text) \(verb == "logs" ? "Read the reasons" : "Bring them back"): aviary \(verb) "
             + "\(names) --ensemble \(name)"
+    }
+
+    /// Whether the servers that still have data are no quorum.
+    private var isDataOfMajorityLost: Bool {
+        let voters = servers.filter { !$0.isObserver && !$0.isJoining }.map {
+            QuorumArithmetic.Voter(
+                group: $0.group, weight: $0.weight, isServing: !withoutData.contains($0.id))
+        }
+        return !withoutData.isEmpty && QuorumArithmetic(voters).mayFail == nil
     }
 
     /// The committed members, as the leader reports them; a change in progress does not count yet.

@@ -21,20 +21,57 @@ package struct PortReservation {
     /// gives to outgoing connections: one of those could use it when the server starts again.
     ///
     /// With `isLoopback`, only this machine can connect.
+    ///
+    /// A port is also taken if another server answers there at any address of `localhost`, because
+    /// clients would reach that server.
     package static func take(_ port: Int, isLoopback: Bool, orAny: Bool) -> PortReservation? {
-        if let taken = bind(port, isLoopback) { return taken }
+        if let taken = bindUnanswered(port, isLoopback) { return taken }
         guard orAny else { return nil }
         let end = port < 32768 ? 32768 : 65536
         for candidate in stride(from: port + 10, to: min(port + 5000, end), by: 10) {
-            if let free = bind(candidate, isLoopback) { return free }
+            if let free = bindUnanswered(candidate, isLoopback) { return free }
         }
         // The system takes a port back that it has chosen itself when the socket stops listening. So
         // bind its number again.
         for _ in 0..<10 {
             guard let chosen = bind(0, isLoopback) else { return nil }
             chosen.close()
-            if let free = bind(chosen.port, isLoopback) { return free }
+            if let free = bindUnanswered(chosen.port, isLoopback) { return free }
         }
+        return nil
+    }
+
+    /// Binds the port of a server that restarts, even if another server answers there by IPv6.
+    ///
+    /// The ensemble needs its server more than it needs a port of its own.
+    package static func takeBack(_ port: Int, isLoopback: Bool) -> PortReservation? {
+        bind(port, isLoopback)
+    }
+
+    /// Whether a program accepts connections at this port of a loopback address.
+    package static func isAnswered(_ port: Int, at address: String) -> Bool {
+        guard port != 0, let place = FourLetterClient.resolve(address, port).first else {
+            return false
+        }
+        let descriptor = Platform.connectWithoutWaiting(place)
+        guard descriptor >= 0 else { return false }
+        defer { _ = Platform.close(descriptor) }
+        var polled = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+        return unsafe poll(&polled, 1, 100) == 1 && Platform.failure(of: descriptor) == 0
+    }
+
+    private static func bindUnanswered(_ port: Int, _ isLoopback: Bool) -> PortReservation? {
+        #if canImport(Darwin)
+            // Unlike Linux, this system binds one address beside a listener at all addresses.
+            if isAnswered(port, at: "127.0.0.1") {
+                errno = EADDRINUSE
+                return nil
+            }
+        #endif
+        guard let bound = bind(port, isLoopback) else { return nil }
+        guard isAnswered(port, at: "::1") else { return bound }
+        bound.close()
+        errno = EADDRINUSE
         return nil
     }
 
