@@ -10,24 +10,6 @@ internal import ServerProbes
 package import Specs
 internal import Storage
 
-/// The result of a completed change.
-package struct ChangeReport: Sendable {
-    /// The number of steps.
-    package var stepCount: Int
-    /// The duration of the whole change in seconds.
-    package var seconds: Double
-    /// The version of the committed configuration at the end.
-    package var version: Int64
-    /// What the test client measured during the change.
-    package var probe: ProbeReport
-}
-
-/// The error for an interrupted change; the ensemble is as healthy as between any two steps.
-package struct ChangeInterrupted: Error, Sendable {
-    /// What the test client measured until the interruption.
-    package var probe: ProbeReport
-}
-
 /// Brings a running ensemble to its desired state.
 ///
 /// The applier saves nothing except the desired spec. After an interruption, the next run observes
@@ -39,38 +21,16 @@ package final class ChangeApplier {
     private static let handOverCountMax = 5
     /// Seconds that a plan waits until a serving server reports the committed configuration.
     private static let planPatience = 10.0
-
-    /// The options of a change.
-    package struct Settings {
-        /// The longest time that the change waits for one step, in seconds.
-        package var patience = 60.0
-        /// Allows steps that interrupt service for clients while they last.
-        package var isOutageAccepted = false
-        /// Unrecorded members that may be removed; nil if a spec lists all members that stay.
-        package var unrecordedLeaving: [Int]? = []
-        /// Called often.
-        ///
-        /// When it returns true, the change ends after its current step.
-        package var isInterrupted: () -> Bool = { false }
-        /// The successor of a leader that loses its vote, if that leader lets the launcher name
-        /// one.
-        var successor: ServerID?
-        /// Keeps servers stopped that an operator stopped on purpose.
-        package var leavesStopped = false
-        /// The name of the spec file in proposed commands.
-        package var specFile = "SPEC"
-        /// Receives progress reports.
-        package var tell: (ChangeProgress) -> Void = { _ in }
-
-        /// Creates the default options.
-        package init() {}
-    }
+    /// Seconds with a leader and without a session, after which the launcher counts as locked out.
+    private static let sessionPatience = 5.0
 
     private let runtime: any ChangeRuntime
     private var goal: ChangeGoal
     private let settings: Settings
     private let session: EnsembleSession
     private var confirmedVersion: Int64?
+    /// Since when the servers have had a leader, and the launcher no session.
+    private var sessionlessSince: Double?
     private var stepCount = 0
     private var handOverCount = 0
     /// Whether a step is done.
@@ -134,6 +94,7 @@ package final class ChangeApplier {
         goal = ChangeGoal(
             members: try wanted.membership(), isOutageAccepted: settings.isOutageAccepted)
         goal.leavesStopped = settings.leavesStopped
+        goal.interimClientPorts = runtime.interimClientPorts
         session = EnsembleSession(runtime.addresses, runtime.credential)
     }
 
@@ -141,11 +102,14 @@ package final class ChangeApplier {
     ///
     /// While any server serves, this asks again for some seconds: on a loaded machine a session
     /// takes time to open.
-    package func plan() async -> ChangePlan? {
+    package func plan() async throws -> ChangePlan? {
         let begun = MonotonicClock.seconds()
         while true {
             let view = await look()
             let plan = ChangePlan.make(view, runtime.adapted(goal, to: view))
+            if plan == nil, session.isLoginRefused {
+                throw runtime.loginRefused("the members cannot be read")
+            }
             let isLate = MonotonicClock.seconds() - begun > ChangeApplier.planPatience
             if plan != nil || isLate || view.servers.allSatisfy({ $0.mode == nil }) {
                 await session.close()
@@ -171,9 +135,15 @@ package final class ChangeApplier {
         do {
             let version = try await run()
             await session.close()
+            let seconds = MonotonicClock.seconds() - begun
+            // A short change can end before the first write.
+            if stepCount > 0, !session.isLoginRefused {
+                probe.awaitFirstAnswer(seconds: settings.patience, unless: settings.isInterrupted)
+            }
+            let felt = await probe.end()
             return ChangeReport(
-                stepCount: stepCount, seconds: MonotonicClock.seconds() - begun, version: version,
-                probe: await probe.end())
+                stepCount: stepCount, seconds: seconds, version: version, probe: felt,
+                failure: stepCount > 0 && felt.isUnanswered ? unproven : nil)
         } catch {
             await session.close()
             let felt = await probe.end()
@@ -181,6 +151,16 @@ package final class ChangeApplier {
             settings.tell(.note(felt.summary))
             throw error
         }
+    }
+
+    /// The message for a change whose test client has written nothing.
+    private var unproven: String {
+        let what =
+            "all steps are done, but the test client could not write, so clients may get no "
+            + "answers"
+        return session.isLoginRefused
+            ? "\(what): \(RefusedLogin.reason). Check with a client that has a login"
+            : "\(what). Type: \(runtime.status)"
     }
 
     /// Thrown when the change is interrupted between two steps, or in a step that waits for the
@@ -195,6 +175,9 @@ package final class ChangeApplier {
             let view = await look()
             try runtime.keep(view)
             try checkStrangers(view)
+            if view.committed == nil, view.leader != nil, session.isLoginRefused, stepCount == 0 {
+                throw runtime.loginRefused("nothing was changed")
+            }
             let decision = ChangePlanner.decide(view, runtime.adapted(goal, to: view))
             if isInterrupted, decision != .done { throw Interruption() }
             switch decision {
@@ -228,8 +211,21 @@ package final class ChangeApplier {
     /// Observes the servers and the committed configuration.
     private func look() async -> EnsembleView {
         ProcessEnding.reap()
-        return runtime.look(
-            committed: await session.committed(), confirmed: confirmedVersion)
+        let committed = await session.committed()
+        var view = runtime.look(committed: committed, confirmed: confirmedVersion)
+        guard committed == nil, view.committed != nil, view.leader != nil else {
+            sessionlessSince = nil
+            return view
+        }
+        let now = MonotonicClock.seconds()
+        let since = sessionlessSince ?? now
+        sessionlessSince = since
+        if session.isLoginRefused {
+            view.lockout = .loginRefused
+        } else if now - since > min(ChangeApplier.sessionPatience, settings.patience / 2) {
+            view.lockout = .noSession
+        }
+        return view
     }
 
     private func take(_ step: ChangeStep, _ view: EnsembleView) async throws {
@@ -267,6 +263,7 @@ package final class ChangeApplier {
         }
         guard !isDone else {
             hasBegun = true
+            session.forgetRefusals()
             settings.tell(.ended(step, seconds: MonotonicClock.seconds() - begun))
             awaited = nil
             let count = repeated?.step == step ? (repeated?.count ?? 0) + 1 : 1
@@ -315,6 +312,9 @@ package final class ChangeApplier {
                 // Connect again: a server that restarted with the new digest accepts the
                 // credential.
                 await session.close()
+            } else if error.code.isRefusedLogin {
+                isTaken = false
+                settings.tell(.note("the leader restarts while it leads: \(RefusedLogin.reason)"))
             } else if [.noAuth, .reconfigDisabled, .unimplemented].contains(error.code) {
                 isTaken = false
                 settings.tell(
@@ -367,14 +367,17 @@ package final class ChangeApplier {
         switch step {
         case .start(let id), .startJoiner(let id), .awaitSync(let id):
             return runtime.missing(id, limit)
+        case _ where session.isLoginRefused:
+            return runtime.loginRefused("could not \(step.text) \(limit)")
         case .awaitQuorum:
             return EnsembleError(
                 .unreachable,
                 "there is no leader \(limit). Type: \(runtime.advice(about: step))")
         default:
+            let reason = sessionlessSince == nil ? "" : ": the servers give aviary no session"
             return EnsembleError(
                 .failed,
-                "could not \(step.text) \(limit). Type: \(runtime.advice(about: step))")
+                "could not \(step.text) \(limit)\(reason). Type: \(runtime.advice(about: step))")
         }
     }
 

@@ -15,6 +15,10 @@ protocol ChangeRuntime: AnyObject {
     var credential: OperatorCredential? { get }
     /// Whether every participant, as last observed, supports a hand-over to a named leader.
     var canHandOver: Bool { get }
+    /// The client ports of new servers until their desired ones are free.
+    var interimClientPorts: [ServerID: UInt16] { get }
+    /// What to do if the servers refuse the launcher's login.
+    var loginAdvice: String { get }
 
     /// Begins a change; no other change can begin until `end`.
     func begin() throws
@@ -66,6 +70,13 @@ extension ChangeRuntime {
     func strangers(in committed: Membership) -> [ServerID] { [] }
 
     var canHandOver: Bool { true }
+    var interimClientPorts: [ServerID: UInt16] { [:] }
+    var loginAdvice: String { "the same again, after you restarted the servers without that key" }
+
+    /// Returns the error for something that fails because the servers refuse the launcher's login.
+    func loginRefused(_ what: String) -> EnsembleError {
+        EnsembleError(.failed, "\(what): \(RefusedLogin.reason). Type: \(loginAdvice)")
+    }
 
     func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
         var goal = goal

@@ -26,6 +26,9 @@ package struct ProbeReport: Equatable, Sendable {
     /// Whether the test client has no permission to write, so that nothing was measured.
     package var isRefused = false
 
+    /// Whether no write was answered, neither by an acknowledgement nor by the refusal of an ACL.
+    var isUnanswered: Bool { writes == 0 && !isRefused }
+
     /// The measurements in one line.
     package var text: String {
         if isRefused, writes == 0 {
@@ -126,6 +129,16 @@ final class ClientProbe: Sendable {
     /// Notes that one of Aviary's servers leads now.
     func aviaryLeads() { state.withLock { $0.aviaryLeads(at: MonotonicClock.seconds()) } }
 
+    /// Waits until a server has answered a write, or the time is over, or `isInterrupted`.
+    func awaitFirstAnswer(seconds: Double, unless isInterrupted: () -> Bool) {
+        let end = MonotonicClock.seconds() + seconds
+        while state.withLock({ $0.report.isUnanswered }), MonotonicClock.seconds() < end,
+            !isInterrupted()
+        {
+            MonotonicClock.sleep(milliseconds: ClientProbe.pauseMilliseconds)
+        }
+    }
+
     /// Stops writing, and returns the measurements.
     func end() async -> ProbeReport {
         state.withLock { $0.end(at: MonotonicClock.seconds()) }
@@ -158,7 +171,7 @@ final class ClientProbe: Sendable {
             } catch {
                 let isLost = error.code == .sessionExpired || error.code == .noNode
                 state.withLock { $0.failed(isSessionLost: isLost) }
-                if isLost { break }
+                if isLost || error.code.isRefusedLogin { break }
             }
             await thread.pause(milliseconds: ClientProbe.pauseMilliseconds)
         }

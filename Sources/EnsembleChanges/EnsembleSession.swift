@@ -9,7 +9,17 @@ internal import EnsemblePlan
 
 /// A session that may change the members.
 final class EnsembleSession {
+    /// The refusals in a row that show that every server refuses: each session begins at a random one.
+    private static let refusalCountMax = 24
+
     private let session: VerifiedSession
+    private var refusalCount = 0
+
+    /// Whether all servers that answer refuse the launcher's login.
+    var isLoginRefused: Bool { refusalCount >= EnsembleSession.refusalCountMax }
+
+    /// Forgets the refusals, because a server may have other settings now.
+    func forgetRefusals() { refusalCount = 0 }
 
     init(_ addresses: ConnectString, _ credential: OperatorCredential?) {
         session = VerifiedSession(addresses, credential, timeout: 6000)
@@ -22,15 +32,21 @@ final class EnsembleSession {
     /// Returns the committed configuration, as new as any acknowledged write; nil if no server can
     /// report it.
     func committed() async -> Membership? {
-        do {
-            let client = try await connected()
-            try await client.waitUntilConnected(patience: .seconds(1))
-            try await client.sync("/zookeeper/config")
-            let data = try await client.getData("/zookeeper/config").data ?? []
-            return try Membership(text: data)
-        } catch {
-            return nil
-        }
+        repeat {
+            do throws(ZooKeeperError) {
+                let client = try await connected()
+                try await client.waitUntilConnected(patience: .seconds(1))
+                try await client.sync("/zookeeper/config")
+                let data = try await client.getData("/zookeeper/config").data ?? []
+                refusalCount = 0
+                return try? Membership(text: data)
+            } catch {
+                guard error.code.isRefusedLogin else { return nil }
+                refusalCount += 1
+                await session.close()
+            }
+        } while !isLoginRefused
+        return nil
     }
 
     /// Changes the members, if the committed configuration still has this version.
@@ -85,4 +101,9 @@ final class EnsembleSession {
     }
 
     func close() async { await session.close() }
+}
+
+extension ErrorCode {
+    /// Whether the server ends a session because it requires another login than the client's.
+    var isRefusedLogin: Bool { self == .sessionClosedRequireAuth || self == .authFailed }
 }

@@ -93,10 +93,13 @@ package final class LeaderMove {
             let probe = folder == nil ? try await giveVotesBack(committed) : ProbeReport()
             return LeaderMoveReport(leader: id.number, changeCount: 0, probe: probe)
         }
+        if session.isLoginRefused {
+            throw runtime.loginRefused("server \(id) cannot take the lead")
+        }
         view = try await wait(id) { $0.isSynced(id) && $0.leader != nil }
         let probe = ClientProbe(runtime.addresses, runtime.credential)
         // To measure the pause, the test client needs a session that exists before the move.
-        MonotonicClock.sleep(milliseconds: 100)
+        probe.awaitFirstAnswer(seconds: min(settings.patience, 10), unless: settings.isInterrupted)
         do {
             if runtime.canHandOver, let count = try await ask(id) {
                 return LeaderMoveReport(
@@ -281,6 +284,9 @@ package final class LeaderMove {
         while true {
             let view = await look()
             if isMet(view) { return view }
+            if view.leader != nil, session.isLoginRefused {
+                throw runtime.loginRefused("server \(id) cannot take the lead")
+            }
             guard MonotonicClock.seconds() - begun < limit else {
                 guard view.leader != nil else {
                     throw EnsembleError(

@@ -22,6 +22,7 @@ final class ManagedRuntime: ChangeRuntime {
     private let wanted: EnsembleSpec
     /// The servers that have files, with their addresses from the committed configuration.
     private var record: EnsembleSpec
+    private let interim: InterimPorts
     private var starts: [ServerID: Int] = [:]
     private var lock: HeldChangeLock?
     /// Whether the desired spec is saved in the folder, and the desired spec that was saved before.
@@ -62,9 +63,11 @@ final class ManagedRuntime: ChangeRuntime {
                     + "says \(directories[1]). Write \(directories[0]) in the spec")
         }
         self.record = record.reached(like: wanted)
+        interim = InterimPorts(from: record, to: wanted) { !MachineProbe.isTaken($0) }
         // Clients must find a server before and after the change: list the present and the future
         // members.
-        addresses = try ConnectString(of: record.servers + wanted.servers, in: wanted)
+        addresses = try ConnectString(
+            of: record.servers + interim.servers + wanted.servers, in: wanted)
     }
 
     func begin() throws {
@@ -136,8 +139,11 @@ final class ManagedRuntime: ChangeRuntime {
 
     func look(committed: Membership?, confirmed: Int64?) -> EnsembleView {
         EnsembleObserver(folder: folder).look(
-            record: record, wanted: wanted, committed: committed, confirmed: confirmed)
+            record: record, wanted: interim.reachable(beside: record), committed: committed,
+            confirmed: confirmed)
     }
+
+    var interimClientPorts: [ServerID: UInt16] { interim.clientPorts }
 
     func perform(_ step: ChangeStep, _ view: EnsembleView) throws -> Bool {
         switch step {
@@ -154,14 +160,14 @@ final class ManagedRuntime: ChangeRuntime {
     /// The ensemble with its present files and processes, and with the desired settings.
     private func ensemble() throws -> ManagedEnsemble {
         var ensemble = try ManagedEnsemble(record, in: folder, binary: binary)
-        ensemble.spec = record.adoptingSettings(of: wanted)
+        ensemble.spec = record.adoptingSettings(of: interim.reachable(beside: record))
         return ensemble
     }
 
     private func start(_ id: ServerID, _ committed: Membership?) throws {
         starts[id, default: 0] += 1
         let isKnown = record.servers.contains { $0.id == id.number }
-        if !isKnown, let server = wanted.servers.first(where: { $0.id == id.number }) {
+        if !isKnown, let server = interim.joiner(id.number) {
             record.servers.append(server)
             record.servers.sort { $0.id < $1.id }
             try folder.save(record)
@@ -297,6 +303,8 @@ final class ManagedRuntime: ChangeRuntime {
         return "aviary resume " + paused.map { String($0.server.id) }.joined(separator: " ")
             + "; then the same again"
     }
+
+    var loginAdvice: String { RefusedLogin.advice }
 
     func refused(_ code: ErrorCode, _ step: ChangeStep) -> EnsembleError {
         let text =

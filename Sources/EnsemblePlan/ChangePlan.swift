@@ -148,6 +148,7 @@ extension EnsembleView {
             next.update(id) { $0.mode = .follower }
             next.update(successor) { $0.mode = .leader }
         case .restart(let id):
+            if server(id)?.changesLogins ?? false { next.lockout = nil }
             next.update(id) { server in
                 server.isCurrent = true
                 server.pending = []

@@ -18,9 +18,10 @@ package enum ChangeDecision: Equatable, Sendable {
 ///
 /// 1. Members that stay are started and up to date before anything is removed.
 /// 2. Servers that do not know the operator's credential restart: they would refuse all later
-///    steps.
+///    steps. So do servers whose settings lock the launcher out.
 /// 3. After a server has left, a write confirms the new members, the server is stopped, and its
-///    files are moved away. Only then the next server leaves.
+///    files are moved away. A successor takes over its client port. Only then the next server
+///    leaves.
 /// 4. Servers join one by one, each only when it is up to date.
 /// 5. Servers leave, change and restart one by one: stopped servers first, the leader last, and
 ///    only after another server has taken over.
@@ -40,14 +41,15 @@ package struct ChangePlanner: Sendable {
             }
             return .step(sleeping.map { .start($0.id) } ?? .awaitQuorum)
         }
-        let planner = ChangePlanner(
-            view: view, goal: goal.adoptingClientHosts(of: committed), committed: committed)
+        let reachable = goal.usingInterimPorts(in: committed).adoptingClientHosts(of: committed)
+        let planner = ChangePlanner(view: view, goal: reachable, committed: committed)
         return planner.beforeMoves().decide()
     }
 
     private func decide() -> ChangeDecision {
         let stages = [
-            bringBack, admitOperator, finishLeaving, replaceHierarchy, join, leaveOrChange, restart,
+            bringBack, admitOperator, endLockout, finishLeaving, requireLogin, replaceHierarchy,
+            takeOverPorts, join, leaveOrChange, restart,
         ]
         for stage in stages {
             if let decision = stage() { return decision }
@@ -101,8 +103,11 @@ package struct ChangePlanner: Sendable {
         if let id = former.first(where: isLostOnItsWay)?.id { return loss(of: id) }
         if let running = former.first(where: { $0.isRunning }) {
             // A committed configuration is not active yet. Only a write that commits afterwards
-            // proves that no server counts on the leaving one.
-            guard view.confirmedVersion == committed.version else { return .step(.confirm) }
+            // proves that no server counts on the leaving one. A launcher without a session has the
+            // configuration from a quorum of its members instead, which all report it as active.
+            guard view.confirmedVersion == committed.version || view.lockout != nil else {
+                return .step(.confirm)
+            }
             return .step(.stop(running.id))
         }
         return former.first.map { .step(.retire($0.id)) }
@@ -173,7 +178,7 @@ package struct ChangePlanner: Sendable {
         return .step(.remove(id))
     }
 
-    private func change(_ id: ServerID, to wanted: Member) -> ChangeDecision {
+    func change(_ id: ServerID, to wanted: Member) -> ChangeDecision {
         guard committed.member(id)?.further.isEmpty ?? true else {
             return .blocked(
                 reason:
@@ -213,7 +218,7 @@ package struct ChangePlanner: Sendable {
 
     private func restart() -> ChangeDecision? { restart { _ in true } }
 
-    private func restart(where isMeant: (ObservedServer) -> Bool) -> ChangeDecision? {
+    func restart(where isMeant: (ObservedServer) -> Bool) -> ChangeDecision? {
         let outdated = view.servers.filter {
             !$0.isCurrent && committed.member($0.id) != nil && isMeant($0) && !goal.leaves($0)
         }

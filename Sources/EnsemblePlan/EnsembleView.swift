@@ -56,6 +56,11 @@ package struct ObservedServer: Equatable, Sendable {
     package var isOperatorUnknown: Bool {
         pending.contains { $0.key == ObservedServer.operatorDigestKey && $0.new != nil }
     }
+
+    /// Whether a restart changes the logins that the server accepts or requires.
+    package var changesLogins: Bool {
+        pending.contains { $0.key.lowercased().contains("auth") }
+    }
     package init(
         id: ServerID, isRunning: Bool, mode: Mode? = nil, lag: Int? = nil, isSynced: Bool = false,
         files: Files, isCurrent: Bool = true
@@ -72,6 +77,16 @@ package struct ObservedServer: Equatable, Sendable {
 
 /// The observed state before a step: the committed configuration and the servers.
 package struct EnsembleView: Equatable, Sendable {
+    /// The reason why the launcher can neither write nor change the members.
+    package enum Lockout: Equatable, Sendable {
+        /// The servers require a login that the launcher does not have.
+        case loginRefused
+        /// The servers have a leader, but have granted no session for some seconds.
+        case noSession
+    }
+
+    /// Nil while the launcher has a session, or may get one soon.
+    package var lockout: Lockout?
     /// The committed configuration, the only truth about the members; nil if no server can report
     /// it.
     package var committed: Membership?
@@ -156,6 +171,8 @@ package struct ChangeGoal: Equatable, Sendable {
     package var leavesStopped = false
     /// Lets another server lead before the leader restarts, if the servers support that.
     package var handsOver = true
+    /// The client ports of new servers until the ports in `members` are free.
+    package var interimClientPorts: [ServerID: UInt16] = [:]
     package init(members: Membership, isOutageAccepted: Bool = false) {
         self.members = members
         self.isOutageAccepted = isOutageAccepted

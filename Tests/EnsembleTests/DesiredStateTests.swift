@@ -50,16 +50,16 @@ private var elsewhere: EnsembleSpec {
     var wanted = DesiredState(elsewhere, replacing: elsewhere, formerIDs: []) { _ in true }
     try wanted.replace([1])
     let fourth = try #require(wanted.spec.servers.last)
-    let beside = Ports(client: 46004, quorum: 46104, election: 46204, secureClient: 46304)
+    // Clients know the client ports of the replaced server.
+    let beside = Ports(client: 46001, quorum: 46104, election: 46204, secureClient: 46301)
     #expect(fourth.ports == beside)
-    // The next server gets the ports that the first one has freed: clients with a fixed list look
-    // there.
+    // The next server gets the other ports that the first one has freed.
     var next = DesiredState(
         wanted.spec, replacing: wanted.spec, formerIDs: [1], former: [elsewhere.servers[0]]
     ) { _ in true }
     try next.replace([2])
     #expect(next.spec.servers.map(\.id) == [3, 4, 5])
-    #expect(next.spec.servers.last?.ports.client == 46001)
+    #expect(next.spec.servers.last?.ports.quorum == 46101)
 }
 
 @Test func `a new server uses the binary that most of the others use`() throws {

@@ -529,6 +529,7 @@ def test_apply_completes_a_change_after_the_launcher_was_killed_at_any_step(avia
     aviary.do("up", "--detach")
     writing = load(2)
     majority = Majority(lambda: on_record(aviary))
+    addresses = set(aviary.addresses().split(","))
     reached = 0
     while True:
         words = [aviary.leader() if word == "leader" else word for word in change]
@@ -544,6 +545,8 @@ def test_apply_completes_a_change_after_the_launcher_was_killed_at_any_step(avia
         assert "no changes" in aviary.do("plan")
         aviary.ready()
         assert len(aviary.servers()) == {"scale": change[-1], "replace": 3, "roll": 3}[change[0]]
+        if change[0] == "replace":
+            assert set(aviary.addresses().split(",")) == addresses
         if change[0] == "scale":
             aviary.do("scale", 3)
         writing.go_on(f"killed at: {STEP.match(seen[-1].strip())[1][:20]}", aviary)
@@ -773,7 +776,7 @@ def test_the_launcher_says_whether_a_change_makes_the_spec_file_outdated(aviary)
     for old, new in ((3, 4), (1, 5)):
         code, out, err = aviary("replace", old)
         assert code == 0 and f"server {old} is now server {new}" in err and "The file needs no edit." in err, err
-        assert "Clients now connect to localhost:" in out.splitlines()[-1], out
+        assert "Clients now connect to" not in out, out
         code, out, err = aviary("plan", file)
         assert code == 0 and "no changes" in out and f"server {old} is now server" in err, out + err
     assert "nothing to change" in aviary.do("apply", file)

@@ -169,6 +169,15 @@ def test_clients_continue_while_a_host_is_lost(machines, launcher, kazoo, tmp_pa
     assert third.exists("/during")
 
 
+def test_a_successor_gets_the_client_port_of_its_host(machines, launcher, kazoo, tmp_path) -> None:
+    spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
+    launcher("up", spec, "--detach")
+    launcher("replace", "1")
+    assert rows(launcher)[4]["client"] == f"{machines.address(1)}:2181"
+    kazoo(f"{machines.address(1)}:2181").create("/reached")
+    assert "no changes" in launcher("plan", spec)
+
+
 def test_a_dead_host_does_not_block_a_change(machines, launcher, kazoo, tmp_path):
     spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
     launcher("up", spec, "--detach")

@@ -2,6 +2,7 @@ import ArgumentParser
 import AviaryEnsemble
 import EnsembleChanges
 import EnsemblePlan
+import ServerHosts
 import ServerProbes
 import Specs
 import Storage
@@ -100,6 +101,7 @@ struct ChangeOptions: ParsableArguments {
     /// Carries out a change and shows its result.
     func apply(_ source: DesiredStateSource) async throws {
         let clients = source.clients
+        source.noteLostAddresses()
         try await apply(
             { settings in
                 var settings = settings
@@ -135,7 +137,9 @@ struct ChangeOptions: ParsableArguments {
         do {
             let report = try await applier.apply()
             progress.finish()
-            show(report, name, done(report), fields(report))
+            let text = done(report)
+            show(report, name, report.failure == nil ? text : report.probe.summary, fields(report))
+            if let failure = report.failure { throw Complaint(failure) }
         } catch let interrupted as ChangeInterrupted {
             progress.finish()
             Program.note(interrupted.probe.summary)
@@ -239,8 +243,16 @@ extension DesiredState {
 }
 
 extension ManagedEnsemble {
-    /// Warns about a lost credential and about an interrupted change.
+    /// Warns about a client port that another program answers too, about a lost credential, and about
+    /// an interrupted change.
     func noteUnfinishedChange() {
+        for server in servers where server.isClientPortShadowed {
+            let port = server.server.ports.client
+            Program.note(
+                "another program answers at [::1]:\(port), so clients of localhost:\(port) may reach "
+                    + "it instead of server \(server.server.id). Stop it ('ss -tanp sport = :\(port)' "
+                    + "shows it), or give your clients 127.0.0.1:\(port)")
+        }
         if folder.isCredentialLost {
             Program.note(
                 "the operator's credential of \(folder.name) is lost, so no command can change the "

@@ -99,6 +99,12 @@ struct DesiredStateSource {
             for note in desired.notes { Program.note(note) }
             if let text = SpecStanding.text(desired.standIns, in: path) { Program.note(text) }
             desired.noteCost()
+            if let key = desired.spec.keyThatLocksLauncherOut {
+                Program.note(
+                    "With \(key), the servers refuse aviary's own login. Then aviary cannot add, "
+                        + "remove or replace servers, move the leader, or check a roll with its "
+                        + "test client, until you apply a spec without that key.")
+            }
             if isExclusive { desired.noteCarriedAlong(folder) }
             self.init(desired.spec, in: folder, holding: lock)
             unrecordedLeaving = nil
@@ -173,6 +179,18 @@ struct DesiredStateSource {
         // Only the servers know which part of the spec is in force already.
         case .external: []
         }
+    }
+
+    /// Warns if the change takes away every address that clients know.
+    func noteLostAddresses() {
+        let before = clients
+        let after = wanted.connectString
+        guard !before.isEmpty,
+            !after.split(separator: ",").contains(where: { before.contains(String($0)) })
+        else { return }
+        Program.note(
+            "After this change no server is left at \(before.joined(separator: ",")). Clients that "
+                + "know only these addresses lose their sessions. They need \(after).")
     }
 
     /// Remembers the spec file after the change, or warns that the remembered one is out of date.

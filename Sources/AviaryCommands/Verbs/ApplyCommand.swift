@@ -81,7 +81,7 @@ struct ApplyCommand: AsyncParsableCommand {
     private func check(_ source: DesiredStateSource, _ version: Int64, _ path: String) async throws
     {
         let applier = try source.applier(ChangeApplier.Settings())
-        guard let plan = await applier.plan() else {
+        guard let plan = try await applier.plan() else {
             throw Complaint(
                 "\(source.name) has no leader, so aviary cannot check whether the plan still fits: "
                     + source.remedy, .unreachable)

@@ -27,11 +27,12 @@ struct PlanCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             let source = try DesiredStateSource(spec, options)
+            source.noteLostAddresses()
             var settings = ChangeApplier.Settings()
             settings.isOutageAccepted = options.acceptOutage
             let applier = try source.applier(settings)
             let name = source.name
-            guard let plan = await applier.plan() else {
+            guard let plan = try await applier.plan() else {
                 throw Complaint(
                     "\(name) has no leader, so its members cannot be read: \(source.remedy)",
                     .unreachable)

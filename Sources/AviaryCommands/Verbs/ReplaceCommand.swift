@@ -8,7 +8,8 @@ struct ReplaceCommand: AsyncParsableCommand {
         discussion: """
             The new server joins first, then the old one leaves. The new server gets a new id: \
             with the old id and an empty disk it could vote although it has lost acknowledged \
-            writes. A spec file with the old id still works, and means the new server.
+            writes. When the old server has stopped, the new one takes over its client port. A spec \
+            file with the old id still works, and means the new server.
             """)
 
     @Argument(help: "The ids of the servers to replace.")

@@ -12,7 +12,7 @@ package struct DesiredState {
     /// The desired spec.
     package private(set) var spec: EnsembleSpec
     /// The recorded spec, and what an interrupted change has left open.
-    private let record: EnsembleSpec
+    let record: EnsembleSpec
     private let unfinished: [SpecDifference]
     /// Ids that a new server must not get; a server that comes back is a new one.
     private var usedIDs: Set<Int>
@@ -28,7 +28,9 @@ package struct DesiredState {
     package private(set) var notes: [String] = []
     /// Ports of the existing servers, which a new server must not get.
     private var usedPorts: Set<Int>
-    private let isPortFree: (Int) -> Bool
+    let isPortFree: (Int) -> Bool
+    /// Whether a server of the record runs.
+    var isRunning: (ServerSpec) -> Bool = { _ in true }
 
     /// Reads the desired state from the folder of an ensemble.
     package init(_ folder: EnsembleFolder) throws {
@@ -39,13 +41,8 @@ package struct DesiredState {
         let wanted = try folder.loadWanted() ?? record
         self.init(
             wanted, replacing: record, formerIDs: folder.formerIDs, former: folder.formerServers
-        ) { port in
-            guard let socket = PortReservation.take(port, isLoopback: false, orAny: false) else {
-                return false
-            }
-            socket.close()
-            return true
-        }
+        ) { !MachineProbe.isTaken($0) }
+        isRunning = { ServerProcess(ServerFolder($0, of: record, in: folder.path)).pid != nil }
         removedFolder = folder.path + "/removed"
     }
 
@@ -92,7 +89,10 @@ package struct DesiredState {
     }
 
     /// Adds a new server with the settings of `model`.
-    private mutating func add(_ model: ServerSpec) throws(EnsembleError) {
+    ///
+    /// - Returns: Its place among the servers.
+    @discardableResult
+    private mutating func add(_ model: ServerSpec) throws(EnsembleError) -> Int {
         var server = model
         server.id = try nextID()
         server.dataDir = nil
@@ -104,8 +104,10 @@ package struct DesiredState {
         if spec.runtime == "docker" {
             server.host = SpecReader.containerHost(server.id, in: spec.name)
         }
+        let place = spec.servers.count { $0.id < server.id }
         spec.servers.append(server)
         spec.servers.sort { $0.id < $1.id }
+        return place
     }
 
     /// Returns the ids that the desired spec does not contain.
@@ -198,8 +200,7 @@ package struct DesiredState {
     /// With the old id and empty disks, a server would vote without the writes that it has
     /// acknowledged.
     ///
-    /// - Returns: One line for each server whose directory settings the new server does not take
-    ///   over.
+    /// - Returns: One line for each client port or directory that a new server does not take over.
     @discardableResult
     package mutating func replace(_ ids: [Int]) throws(EnsembleError) -> [String] {
         try check(ids)
@@ -207,7 +208,10 @@ package struct DesiredState {
         for id in ids {
             guard let place = spec.servers.firstIndex(where: { $0.id == id }) else { continue }
             let model = spec.servers.remove(at: place)
-            try add(model)
+            let new = try add(model)
+            let successor = successor(spec.servers[new], of: model)
+            spec.servers[new] = successor.server
+            notes += successor.notes
             let old = [("dataDir", model.dataDir), ("dataLogDir", model.dataLogDir)]
                 .compactMap { key, path in path.map { "\(key) \($0)" } }
             guard !old.isEmpty else { continue }
