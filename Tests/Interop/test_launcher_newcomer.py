@@ -1,6 +1,7 @@
 """What a newcomer types first, and programs that start aviary in unusual ways."""
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -19,7 +20,9 @@ def test_arguments_survive_a_preloaded_library_that_sets_a_variable(tmp_path: pa
     subprocess.run([shutil.which("cc") or "clang", "-shared", "-fPIC", "-o", library, source], check=True)
     launcher = Launcher(tmp_path)
     version = launcher.do("--version")
-    launcher.environment["LD_PRELOAD"] = str(library)
+    # The release has Swift's runtime built in, which starts after every library. Other builds get that order from this list: the last starts first.
+    linked = subprocess.run(["ldd", places.aviary_binary()], text=True, capture_output=True).stdout
+    launcher.environment["LD_PRELOAD"] = " ".join([*re.findall(r"=> (\S*swift\S*)", linked), str(library)])
     assert launcher.do("--version") == version
     assert launcher("status", "-e", "")[0] == 64
     try:
