@@ -40,9 +40,12 @@ struct ShellOptions: Equatable {
                 ensemble = try Self.value(of: word, &rest)
             case "-timeout", "--timeout":
                 let text = try Self.value(of: word, &rest)
-                guard let timeout = Int32(text), timeout > 0 else {
+                guard let count = DurationText.milliseconds(text, bareUnit: 1),
+                    let timeout = Int32(exactly: count), timeout > 0
+                else {
                     throw CommandFailure(
-                        "-timeout takes a number of milliseconds, not \(text)\n\(Self.usage)",
+                        "-timeout takes a number of milliseconds, or a duration such as 30s, not "
+                            + "\(text)\n\(Self.usage)",
                         exitCode: 64)
                 }
                 self.timeout = timeout

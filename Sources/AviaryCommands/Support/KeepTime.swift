@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryShell
 
 /// How far back a backup reaches, as people type it: `12h`, `7d`.
 ///
@@ -14,7 +15,7 @@ struct KeepTime: Equatable {
             throw ValidationError("it is a time such as 12h or 7d")
         }
         let number = text.filter { $0 != " " }
-        guard number.contains(where: \.isLetter) else {
+        guard DurationText.milliseconds(text, bareUnit: nil) != nil else {
             throw ValidationError("a number needs a unit: \(KeepTime.proposal(for: number))")
         }
         self.text = text

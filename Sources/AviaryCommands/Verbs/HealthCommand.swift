@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryShell
 import ServerProbes
 import Specs
 
@@ -36,13 +37,17 @@ struct HealthCommand: ParsableCommand {
 
     @OptionGroup var ensemble: EnsembleOptions
 
-    @Option(name: .long, help: "Milliseconds to wait for an answer.")
+    @Option(
+        name: .long, help: "How long to wait for an answer: 5s, or milliseconds. Default: 2000.",
+        transform: { text in
+            guard let count = DurationText.milliseconds(text, bareUnit: 1),
+                (1...600_000).contains(count)
+            else { throw ValidationError("it is a duration from 1ms to 10m, not \(text)") }
+            return Int(count)
+        })
     var timeout = 2000
 
     func validate() throws {
-        guard (1...600_000).contains(timeout) else {
-            throw ValidationError("--timeout is a number of milliseconds from 1 to 600000")
-        }
         if server != nil, place == nil {
             throw ValidationError("--server is HOST:PORT, as in localhost:2181")
         }

@@ -57,7 +57,8 @@ struct RecoverCommand: ParsableCommand {
 
     @Option(
         name: .long, parsing: .unconditional,
-        help: "Seconds to wait until the ensemble is ready.")
+        help: "How long to wait until the ensemble is ready: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
     var timeout = 60.0
 
     func validate() throws {
@@ -72,7 +73,6 @@ struct RecoverCommand: ParsableCommand {
         if !data.isEmpty, ensemble.name != nil {
             throw ValidationError("name an ensemble, or the files of its servers with --data")
         }
-        try Patience.check(timeout)
     }
 
     /// The servers in `lost`; nil if it has other words.

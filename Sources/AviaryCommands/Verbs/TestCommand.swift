@@ -47,7 +47,8 @@ struct TestCommand: ParsableCommand {
 
     @Option(
         name: .long, parsing: .unconditional,
-        help: "Seconds to wait until the ensemble is ready.")
+        help: "How long to wait until the ensemble is ready: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
     var timeout = 60.0
 
     @Option(
@@ -65,7 +66,6 @@ struct TestCommand: ParsableCommand {
     var folder: String?
 
     func validate() throws {
-        try Patience.check(timeout)
         if folder != nil { return }
         guard !command.isEmpty else {
             throw ValidationError("write the command after --, as in: aviary test -- pytest")

@@ -48,7 +48,8 @@ struct UpCommand: ParsableCommand {
 
     @Option(
         name: .long, parsing: .unconditional,
-        help: "Seconds to wait until the ensemble is ready.")
+        help: "How long to wait until the ensemble is ready: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
     var timeout = 60.0
 
     func validate() throws {
@@ -72,7 +73,6 @@ struct UpCommand: ParsableCommand {
         if output.json, !detach {
             throw ValidationError("--json needs --detach: without it, 'up' shows logs")
         }
-        try Patience.check(timeout)
     }
 
     func run() throws {

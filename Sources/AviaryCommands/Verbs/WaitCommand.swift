@@ -29,12 +29,10 @@ struct WaitCommand: ParsableCommand {
     @Option(name: .customLong("for"), help: "ready, leader or synced.")
     var condition = Condition.ready
 
-    @Option(name: .long, parsing: .unconditional, help: "The maximum wait, in seconds.")
+    @Option(
+        name: .long, parsing: .unconditional,
+        help: "The maximum wait: 2m, or seconds. Default: 60.", transform: TimeSpan.seconds)
     var timeout = 60.0
-
-    func validate() throws {
-        try Patience.check(timeout)
-    }
 
     func run() throws {
         try Program.run {
