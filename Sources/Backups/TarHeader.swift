@@ -8,7 +8,7 @@ package enum TarHeader {
     /// The largest size that eleven octal digits can express.
     private static let octalMax: Int64 = 1 << 33
 
-    /// Returns the header of a file that everyone may read.
+    /// Returns the header of a file that only its owner may read.
     ///
     /// The name has at most 100 bytes, and no user chooses it. `time` is in seconds since 1970.
     package static func make(name: String, size: Int64, time: Int64) -> [UInt8] {
@@ -18,7 +18,7 @@ package enum TarHeader {
             for (index, byte) in text.utf8.enumerated() { header[offset + index] = byte }
         }
         put(name, at: 0)
-        put("0000644", at: 100)
+        put("0000600", at: 100)
         put("0000000", at: 108)
         put("0000000", at: 116)
         if size < octalMax {
