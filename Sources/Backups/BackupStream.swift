@@ -144,7 +144,13 @@ package struct BackupStream {
         let written = FileChange.nanoseconds(file.path).map { $0 / 1_000_000 } ?? now
         let beginning = BackupFolder.Beginning(
             time: max(since.time, written), zxid: max(since.zxid, file.zxid))
-        return (end ?? []) + self.file("since", Array(beginning.text.utf8), now)
+        // With the identity, a restore recognizes the backup of another ensemble.
+        let identity = BackupFolder.ensemble(of: path, in: fileSystem).map {
+            entry(BackupFolder.ensembleFile, Array("\($0)\n".utf8), now)
+        }
+        var bytes = (end ?? []) + (identity ?? [])
+        bytes += self.file("since", Array(beginning.text.utf8), now)
+        return bytes
             + TarHeader.make(name: name("version-2/\(file.name)"), size: size, time: now / 1000)
     }
 
@@ -166,8 +172,12 @@ package struct BackupStream {
     }
 
     private func file(_ file: String, _ content: [UInt8], _ now: Int64) -> [UInt8] {
+        entry(name(file), content, now)
+    }
+
+    private func entry(_ name: String, _ content: [UInt8], _ now: Int64) -> [UInt8] {
         let size = Int64(content.count)
-        return TarHeader.make(name: name(file), size: size, time: now / 1000) + content
+        return TarHeader.make(name: name, size: size, time: now / 1000) + content
             + TarHeader.padding(after: size)
     }
 }

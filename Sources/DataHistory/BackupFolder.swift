@@ -5,6 +5,7 @@
 //     history-1/until        the last one, if another part follows
 //     history-1/clients/3/   what server 3 has recorded of its clients
 //     history-2/…            begins where the first part does not continue
+//     observer/ensemble      the identity of the ensemble, if it has one
 
 internal import AviaryJute
 package import AviaryRecords
@@ -123,6 +124,15 @@ package struct BackupFolder {
             numbers.append(number)
         }
         return numbers.sorted()
+    }
+
+    /// The file with the identity of the ensemble, relative to the folder.
+    package static let ensembleFile = "observer/ensemble"
+
+    /// Reads the identity of the ensemble whose backup is at a path; nil if it is not recorded.
+    package static func ensemble(of path: String, in fileSystem: any FileSystem) -> String? {
+        let bytes = (try? AtomicFile.read("\(path)/\(ensembleFile)", in: fileSystem)) ?? []
+        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").first.map(String.init)
     }
 
     /// Returns the data directory of a part.

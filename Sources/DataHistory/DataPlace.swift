@@ -10,6 +10,10 @@ package struct DataPlace {
     package var snapshots: [DataFile]
     /// Where the files are.
     package let fileSystem: any FileSystem
+    /// The folders or the file that were read, for messages.
+    package let name: String
+    /// Whether the user has named one file, which can have any name.
+    private var isOneFile = false
 
     /// Lists the files of these directories.
     package init(
@@ -18,6 +22,17 @@ package struct DataPlace {
         self.fileSystem = fileSystem
         logs = try DataPlace.list(.log, directories.logs, fileSystem)
         snapshots = try DataPlace.list(.snapshot, directories.snapshots, fileSystem)
+        let isSame = directories.snapshots == directories.logs
+        name = directories.snapshots + (isSame ? "" : " and \(directories.logs)")
+    }
+
+    /// Takes the one file at `path`, which `fileSystem` shows as `file`.
+    init(only file: DataFile, at path: String, in fileSystem: any FileSystem) {
+        self.fileSystem = fileSystem
+        logs = file.kind == .log ? [file] : []
+        snapshots = file.kind == .snapshot ? [file] : []
+        name = path
+        isOneFile = true
     }
 
     /// Finds the files at a path: a data directory, its folder version-2, one log or snapshot, or the
@@ -27,18 +42,26 @@ package struct DataPlace {
     package init(at path: String, in fileSystem: any FileSystem) throws(StorageError) {
         var path = path
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
-        self.fileSystem = fileSystem
-        let parts = path.split(separator: "/", omittingEmptySubsequences: false)
-        let name = parts.last.map(String.init) ?? ""
-        let folder = parts.dropLast().joined(separator: "/")
-        let parent = parts.count == 1 ? "." : folder.isEmpty ? "/" : folder
-        logs = DataFile(.log, named: name, in: parent).map { [$0] } ?? []
-        snapshots = DataFile(.snapshot, named: name, in: parent).map { [$0] } ?? []
-        let isFile = !logs.isEmpty || !snapshots.isEmpty
         guard try fileSystem.exists(path) else {
             throw StorageError(.notFound, "does not exist", path: path)
         }
-        guard !isFile else { return }
+        if try !DataPlace.isDirectory(path, fileSystem) {
+            guard let place = try DataPlace(file: path, in: fileSystem) else {
+                throw StorageError(
+                    .notFound,
+                    "is no log or snapshot of ZooKeeper, and no configuration with a dataDir",
+                    path: path)
+            }
+            self = place
+        } else {
+            self = try DataPlace(directory: path, in: fileSystem)
+        }
+    }
+
+    private init(directory path: String, in fileSystem: any FileSystem) throws(StorageError) {
+        self.fileSystem = fileSystem
+        name = path
+        (logs, snapshots) = ([], [])
         for directory in [path, path + "/version-2"] {
             logs += try DataPlace.list(.log, directory, fileSystem)
             snapshots += try DataPlace.list(.snapshot, directory, fileSystem)
@@ -50,6 +73,29 @@ package struct DataPlace {
                 .notFound, "holds neither logs nor snapshots of ZooKeeper", path: path)
         }
         (logs, snapshots) = (newest.place.logs, newest.place.snapshots)
+    }
+
+    /// Returns the path of a file as the user knows it.
+    package func path(of file: DataFile) -> String { isOneFile ? name : file.path }
+
+    /// The identity of the ensemble that has written the files; nil if no file beside them names it.
+    package var ensemble: String? {
+        guard let folder = (snapshots.first ?? logs.first)?.directory else { return nil }
+        let name = folder.split(separator: "/").last ?? ""
+        guard name == "version-2" || name.hasPrefix("before-restore-") else { return nil }
+        let parent = String(folder.dropLast(name.count)) + "."
+        return (try? DataIdentity.read(in: parent, of: fileSystem))?.ensemble
+    }
+
+    private static func isDirectory(
+        _ path: String, _ fileSystem: any FileSystem
+    ) throws(StorageError) -> Bool {
+        do throws(StorageError) {
+            _ = try fileSystem.list(path)
+            return true
+        } catch  where error.code == .notFound {
+            return false
+        }
     }
 
     /// Returns the files of a kind; none if there is no such directory.

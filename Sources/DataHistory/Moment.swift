@@ -8,8 +8,9 @@ package enum Moment: Equatable, Sendable {
     /// Milliseconds since 1970.
     case time(Int64)
 
-    /// Reads `0x100000002`, `2026-12-23T06:17:05.5Z`, `2026-12-23 06:17`, or `@1798005425` (seconds
-    /// since 1970); nil for other texts.
+    /// Reads `0x100000002`, `2026-12-23T06:17:05.5Z`, `2026-12-23 06:17:05,123 +0800`, `Wed Dec 23
+    /// 06:17:05 UTC 2026`, `@1798005425` (seconds since 1970) or `1798005425123` (milliseconds); nil
+    /// for other texts.
     ///
     /// Times without a zone are UTC, as in all output of aviary.
     package init?(_ text: String) {
@@ -28,27 +29,71 @@ package enum Moment: Equatable, Sendable {
             self = .time(seconds * 1000)
             return
         }
-        guard let time = Moment.time(text) else { return nil }
+        // Other numbers could be zxids in decimal notation.
+        if let time = Int64(text), (1_000_000_000_000..<3_000_000_000_000).contains(time) {
+            self = .time(time)
+            return
+        }
+        guard let time = Moment.time(Moment.numeric(text) ?? text) else { return nil }
         self = .time(time)
+    }
+
+    /// Whether a transaction with this zxid and time comes after the moment.
+    package func isBefore(_ zxid: Zxid, _ time: Int64) -> Bool {
+        switch self {
+        case .zxid(let own): own < zxid
+        case .time(let own): own < time
+        }
+    }
+
+    /// Whether a transaction with this zxid and time comes before the moment.
+    package func isAfter(_ zxid: Zxid, _ time: Int64) -> Bool {
+        switch self {
+        case .zxid(let own): own > zxid
+        case .time(let own): own > time
+        }
+    }
+
+    /// Rewrites the forms of `date`, Java and HTTP, which name the month; nil for other texts.
+    private static func numeric(_ text: String) -> String? {
+        let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
+        let words = text.split(separator: " ")
+        guard words.count == 6 else { return nil }
+        if let month = months.firstIndex(of: words[1]) {
+            return "\(words[5])-\(month + 1)-\(words[2]) \(words[3]) \(words[4])"
+        }
+        return months.firstIndex(of: words[2]).map {
+            "\(words[3])-\($0 + 1)-\(words[1]) \(words[4]) \(words[5])"
+        }
+    }
+
+    /// Removes the zone from the end of a time, and returns its offset in milliseconds.
+    ///
+    /// Names of other zones than UTC stay, and make the time invalid: several zones are called CST.
+    private static func takeZone(_ rest: inout Substring) -> Int64? {
+        if let name = ["Z", "z", "UTC", "GMT"].first(where: { rest.hasSuffix($0) }) {
+            rest.removeLast(name.count)
+            return 0
+        }
+        guard let colon = rest.firstIndex(of: ":"),
+            let sign = rest[colon...].firstIndex(where: { $0 == "+" || $0 == "-" })
+        else { return 0 }
+        let digits = rest[sign...].dropFirst().filter { $0 != ":" }
+        guard digits.count == 2 || digits.count == 4, digits.allSatisfy(\.isNumber),
+            let hours = Int64(digits.prefix(2)), let minutes = Int64("0" + digits.dropFirst(2)),
+            hours < 24, minutes < 60
+        else { return nil }
+        let offset = (hours * 60 + minutes) * (rest[sign] == "+" ? 60_000 : -60_000)
+        rest = rest[..<sign]
+        return offset
     }
 
     private static func time(_ text: String) -> Int64? {
         var rest = Substring(text)
         while rest.first == " " { rest.removeFirst() }
         while rest.last == " " { rest.removeLast() }
-        var offset: Int64 = 0
-        if rest.last == "Z" || rest.last == "z" {
-            rest.removeLast()
-        } else if rest.count > 16, rest.suffix(3).first == ":", let sign = rest.dropLast(5).last,
-            "+-".contains(sign)
-        {
-            let zone = rest.suffix(5).split(separator: ":").compactMap { Int64($0) }
-            guard zone.count == 2, (0..<24).contains(zone[0]), (0..<60).contains(zone[1]) else {
-                return nil
-            }
-            offset = (zone[0] * 60 + zone[1]) * (sign == "+" ? 60_000 : -60_000)
-            rest.removeLast(6)
-        }
+        guard let offset = takeZone(&rest) else { return nil }
+        while rest.last == " " { rest.removeLast() }
         let halves = rest.split(omittingEmptySubsequences: false) {
             $0 == "T" || $0 == "t" || $0 == " "
         }
@@ -59,7 +104,7 @@ package enum Moment: Equatable, Sendable {
         else { return nil }
         let days = daysSince1970(date[0], date[1], date[2])
         guard halves.count == 2 else { return days * 86_400_000 - offset }
-        let parts = halves[1].split(separator: ".", omittingEmptySubsequences: false)
+        let parts = halves[1].split(omittingEmptySubsequences: false) { $0 == "." || $0 == "," }
         guard parts.count <= 2, let clock = numbers(parts[0], ":", count: 2...3),
             (0..<24).contains(clock[0]), (0..<60).contains(clock[1])
         else { return nil }

@@ -13,14 +13,8 @@ package struct PastZnode: Equatable, Sendable {
     /// Whether it was ephemeral, a container, or had a time to live.
     package var kind: OwnerKind
     package var children: [ByteString]
-
-    /// Creates a znode.
-    package init(data: [UInt8]?, acl: [ACL], kind: OwnerKind, children: [ByteString]) {
-        self.data = data
-        self.acl = acl
-        self.kind = kind
-        self.children = children
-    }
+    /// The number that its next sequential child would have got.
+    package var nextSequenceNumber: Int32
 }
 
 /// Loads snapshots with the log after them.
@@ -30,15 +24,29 @@ package enum PastTree {
         _ snapshot: DataFile, _ logs: [DataFile], in fileSystem: any FileSystem,
         through target: (SnapshotTrailer) -> Zxid
     ) throws(StorageError) -> (tree: DataTree, trailer: SnapshotTrailer) {
-        let tree = DataTree(seed: .random(in: .min ... .max))
-        var loader = DatabaseLoader(tree)
+        var loader = DatabaseLoader(DataTree(seed: .random(in: .min ... .max)))
         loader.reset()
         let trailer = try SnapshotFileReader.read(snapshot, in: fileSystem, into: &loader)
         loader.loadedSnapshot(snapshot.zxid, trailer: trailer)
-        let end = target(trailer)
-        var last = snapshot.zxid
-        guard last < end else { return (tree, trailer) }
-        var scan = try LogScan(logs, from: snapshot.zxid.next, in: fileSystem)
+        try replay(logs, in: fileSystem, after: snapshot.zxid, through: target(trailer), &loader)
+        return (loader.tree, trailer)
+    }
+
+    /// Returns a loader with the tree of a new ensemble.
+    static func emptyLoader() -> DatabaseLoader {
+        var loader = DatabaseLoader(DataTree(seed: .random(in: .min ... .max)))
+        loader.reset()
+        loader.loadedSnapshot(.zero, trailer: .none)
+        return loader
+    }
+
+    fileprivate static func replay(
+        _ logs: [DataFile], in fileSystem: any FileSystem, after start: Zxid, through end: Zxid,
+        _ loader: inout DatabaseLoader
+    ) throws(StorageError) {
+        var last = start
+        guard last < end else { return }
+        var scan = try LogScan(logs, from: start.next, in: fileSystem)
         // What follows the target can be damaged.
         while last < end, let (entry, file, offset) = try scan.next(), entry.zxid <= end {
             last = entry.zxid
@@ -49,11 +57,29 @@ package enum PastTree {
             }
             loader.replay(transaction, entry: entry)
         }
-        return (tree, trailer)
     }
 }
 
 extension Restoration {
+    /// Loads the tree of the moment.
+    private func tree() throws -> DataTree {
+        guard beginsEmpty else {
+            return try PastTree.load(snapshot, place.logs, in: place.fileSystem) { _ in target }
+                .tree
+        }
+        var loader = PastTree.emptyLoader()
+        try PastTree.replay(
+            place.logs, in: place.fileSystem, after: .zero, through: target, &loader)
+        return loader.tree
+    }
+
+    /// Returns whether clients had any znodes at the moment.
+    package func hasZnodes() throws -> Bool {
+        let tree = try tree()
+        guard let root = tree.find(Path.root) else { return false }
+        return tree.childNames(of: root).contains { $0 != "zookeeper" }
+    }
+
     /// Returns a znode and all below it as they were at the moment, by path; none if it was not
     /// there.
     ///
@@ -61,17 +87,17 @@ extension Restoration {
     package func znodes(
         below top: Path, advanced: (Int) -> Void = { _ in }
     ) throws -> [Path: PastZnode] {
-        let (tree, _) = try PastTree.load(snapshot, place.logs, in: place.fileSystem) { _ in
-            target
-        }
+        let tree = try tree()
         var found: [Path: PastZnode] = [:]
         var left = [top]
         while let path = left.popLast() {
             guard let index = tree.find(path) else { continue }
             let children = tree.childNames(of: index).sorted()
+            let stat = tree.persistedStat(of: index)
             found[path] = PastZnode(
                 data: tree.data(of: index), acl: tree.acl(of: index),
-                kind: OwnerKind(tree.persistedStat(of: index).ephemeralOwner), children: children)
+                kind: OwnerKind(stat.ephemeralOwner), children: children,
+                nextSequenceNumber: stat.cversion)
             if found.count % 1024 == 0 { advanced(found.count) }
             left += children.map(path.appending)
         }

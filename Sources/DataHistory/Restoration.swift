@@ -44,9 +44,16 @@ package struct Restoration {
     /// Whether the servers refuse those that still have the former data.
     var endsFormerEnsemble = false
 
-    let place: DataPlace
+    /// Whether there is no snapshot, and the logs begin with the first transaction of the ensemble.
+    ///
+    /// Apache ZooKeeper 3.4 leaves such files. `snapshot` then stands for an empty tree.
+    package private(set) var beginsEmpty = false
+    /// The left-out transactions whose times are not after the moment.
+    package private(set) var clock = BackwardClock(nil)
+
+    private(set) var place: DataPlace
     /// The sessions with ephemeral znodes in the snapshot, if it has a part of later transactions.
-    private var owners: Set<SessionID> = []
+    private(set) var owners: Set<SessionID> = []
     /// Whether damage has ended the log.
     private var isCut = false
 
@@ -56,13 +63,22 @@ package struct Restoration {
     ///
     /// - Throws: an error if the files do not reach back to the moment, or are damaged before it.
     package init(_ place: DataPlace, to moment: Moment?) throws {
-        guard let newest = place.snapshots.last else {
-            throw StorageError(
-                .notFound, "has no snapshot, from which a history begins",
-                path: place.logs.first?.directory ?? "")
-        }
         self.place = place
-        snapshot = newest
+        if let newest = place.snapshots.last {
+            snapshot = newest
+        } else if let first = place.logs.first, first.zxid.counter == 1,
+            first.zxid.epoch <= Epoch(1)
+        {
+            snapshot = DataFile(.snapshot, .zero, in: first.directory)
+            beginsEmpty = true
+        } else {
+            let log = place.logs.first.map { ", and the logs begin only with \($0.zxid)" } ?? ""
+            throw StorageError(
+                .notFound,
+                "has no snapshot\(log). If the server has a dataLogDir, name its zoo.cfg",
+                path: place.name)
+        }
+        clock = BackwardClock(moment)
         try readLog(to: moment)
         let bound: Zxid? =
             switch moment {
@@ -72,7 +88,7 @@ package struct Restoration {
             }
         // The time of a snapshot is unknown, and before the first one there was perhaps no ensemble.
         if case .time = moment, bound == .zero { throw try refusal(earliest: nil) }
-        try chooseSnapshot(upTo: bound)
+        if beginsEmpty { try checkLog() } else { try chooseSnapshot(upTo: bound) }
     }
 
     /// Keeps a snapshot and the transactions after it up to `last`, whatever else is there.
@@ -92,6 +108,14 @@ package struct Restoration {
             let found: (entry: LogEntry, file: DataFile, offset: Int64)?
             do throws(StorageError) { found = try scan.next() } catch {
                 guard error.code == .damaged else { throw error }
+                let empty = emptyLog(error)
+                if let empty, let last = scan.last, empty.next <= last.next {
+                    // The logs before and after it hold all transactions.
+                    damage.append(StorageError(.damaged, "is empty", path: error.path))
+                    place.logs.removeAll { $0.path == error.path }
+                    scan = try LogScan(place.logs, from: last.next, in: place.fileSystem)
+                    continue
+                }
                 damage.append(error)
                 // What follows the moment can be damaged.
                 isCut = leftOutCount > 0 || moment == .zxid(target)
@@ -99,6 +123,7 @@ package struct Restoration {
                 start = max(start, scan.last ?? .zero)
                 var found = error
                 found.advice = "what lies before it can be restored: --to \(start)"
+                if let empty { found = empty.error(after: start) }
                 // From a later snapshot, a server would start without what is damaged.
                 let bridge = place.snapshots.first {
                     $0.zxid > start && Restoration.isWithin($0, moment)
@@ -123,6 +148,7 @@ package struct Restoration {
                     .damaged, "transaction \(entry.zxid) cannot be decoded", path: file.path,
                     offset: offset)
             }
+            clock.take(header)
             // The clock of a new leader may be behind. The first later time ends the history.
             if leftOutCount == 0, Restoration.isWithin(header, moment) {
                 (target, time) = (entry.zxid, header.time)
@@ -130,16 +156,25 @@ package struct Restoration {
             }
             if leftOutCount == 0 { try checkGap(before: entry.zxid, moment) }
             leftOutCount += 1
-            guard known.count < Restoration.shownMax,
-                let transaction = try? Transaction(decoding: entry.bytes)
-            else { continue }
-            for path in transaction.body.parts.compactMap(\.path) where known.insert(path).inserted
-            {
-                changed.append(path)
-            }
+            noteChanges(of: entry, &known)
         }
         // Such a time may lie in the part that cannot be read.
         if let hole, case .time = moment, target < start { throw hole }
+    }
+
+    private mutating func noteChanges(of entry: LogEntry, _ known: inout Set<Path>) {
+        guard known.count < Restoration.shownMax,
+            let transaction = try? Transaction(decoding: entry.bytes)
+        else { return }
+        changed += transaction.body.parts.compactMap(\.path).filter { known.insert($0).inserted }
+    }
+
+    /// Returns the log of an error if it has no bytes, and another log follows.
+    private func emptyLog(_ error: StorageError) -> EmptyLog? {
+        guard let index = place.logs.dropLast().firstIndex(where: { $0.path == error.path }),
+            (try? place.fileSystem.size(of: error.path)) == 0
+        else { return nil }
+        return EmptyLog(file: place.logs[index], next: place.logs[index + 1].zxid)
     }
 
     /// Throws if the moment lies where transactions are missing.
@@ -181,10 +216,7 @@ package struct Restoration {
         var earliest: Zxid?
         for (index, file) in place.snapshots.enumerated().reversed() {
             if let bound, file.zxid > bound { continue }
-            var listing = SnapshotListing { _ in
-                false
-            } show: { _ in
-            }
+            var listing = SnapshotListing()
             let trailer: SnapshotTrailer
             do throws(StorageError) {
                 trailer = try SnapshotFileReader.read(file, in: place.fileSystem, into: &listing)
@@ -195,7 +227,12 @@ package struct Restoration {
                 continue
             }
             let next = place.snapshots.dropFirst(index + 1).first?.zxid
-            let last = trailer.lastZxid ?? next ?? end
+            // Before 3.9, the digest names the last transaction, and the first snapshot has none.
+            let known = file.zxid == .zero ? trailer.digest?.zxid ?? .zero : trailer.digest?.zxid
+            let shown = known.map { max($0, file.zxid) }.flatMap {
+                $0 >= listing.latestZxid ? $0 : nil
+            }
+            let last = trailer.lastZxid ?? shown ?? next ?? end
             if let bound, last > bound {
                 partial = partial ?? (file, last, listing.owners)
                 earliest = last
@@ -230,7 +267,7 @@ package struct Restoration {
     /// Returns the error for a moment before the earliest one; that is the first snapshot for nil.
     private func refusal(earliest: Zxid?) throws(StorageError) -> StorageError {
         var first = ""
-        if let zxid = earliest ?? place.snapshots.first?.zxid {
+        if let zxid = earliest ?? (place.snapshots.first ?? place.logs.first)?.zxid {
             first = " The earliest is \(zxid)"
             // If only the snapshot has this transaction, the time is that of the next one.
             var scan = try LogScan(place.logs, from: zxid, in: place.fileSystem)
@@ -241,9 +278,10 @@ package struct Restoration {
             }
             first += "."
         }
+        let wrongClock = clock.warning.map { " " + $0 } ?? ""
         return StorageError(
-            .notFound, "does not reach back to that moment.\(first)",
-            path: place.snapshots.first?.directory ?? "")
+            .notFound, "does not reach back to that moment.\(first)\(wrongClock)",
+            path: snapshot.directory)
     }
 
     /// Throws if the log has a gap between the snapshot and the moment.
@@ -273,93 +311,30 @@ package struct Restoration {
     package func nextEpoch(at time: Int64) -> Epoch {
         max(epoch(at: time), Epoch(restoringAfter: epochOfOthers, at: 0))
     }
+}
 
-    /// Writes the history into the directories of a server, which hold no history.
-    ///
-    /// Its last transactions have higher numbers than clients may have seen, and the time `now`
-    /// (milliseconds since 1970). All servers of an ensemble need the same time.
-    package func write(
-        to directories: DataDirectories, in fileSystem: any FileSystem, at now: Int64
-    ) throws {
-        try write(to: directories, in: fileSystem, ending: [], at: now)
-    }
+/// A log without any byte, before another log.
+private struct EmptyLog {
+    let file: DataFile
+    /// The first transaction of the next log.
+    let next: Zxid
 
-    /// Writes the history, and then the end of these sessions, at `time` (milliseconds since 1970).
-    func write(
-        to directories: DataDirectories, in fileSystem: any FileSystem,
-        ending sessions: Set<SessionID>, at time: Int64
-    ) throws {
-        for directory in [directories.snapshots, directories.logs] {
-            try fileSystem.makeDirectory(directory)
-            let names = try fileSystem.list(directory)
-            if let name = names.first(where: { $0.hasPrefix("log.") || $0.hasPrefix("snapshot.") })
-            {
-                throw StorageError(
-                    .refused, "is the history of a server; restore into an empty directory",
-                    path: directory + "/" + name)
-            }
-        }
-        let epoch = epoch(at: time)
-        var log = TransactionLog(in: directories.logs, of: fileSystem)
-        var scan = try LogScan(place.logs, from: snapshot.zxid.next, in: place.fileSystem)
-        var size = 0
-        var last = snapshot.zxid
-        while last < target, let (entry, _, _) = try scan.next(), entry.zxid <= target {
-            last = entry.zxid
-            log.append(entry)
-            size += entry.bytes.count
-            guard size > 4 << 20 else { continue }
-            try log.commit()
-            size = 0
-        }
-        // The servers would follow the members that the history names, if these are newer than those in
-        // their own files.
-        var changes: [(session: SessionID, body: TransactionBody)] = [
-            (.none, .setData("/zookeeper/config", data: [], version: -1))
-        ]
-        // No server would ever delete the ephemeral znodes of sessions that it does not know.
-        changes += sessions.union(owners).sorted().map { ($0, .closeSession(ephemerals: nil)) }
-        last = epoch.start
-        for (session, body) in changes {
-            last = last.next
-            let header = TransactionHeader(
-                session: session, cxid: .restored, zxid: last, time: time, type: body.type)
-            var writer = JuteWriter()
-            Transaction(header: header, body: body).write(to: &writer)
-            log.append(LogEntry(zxid: last, bytes: writer.copyBytes()))
-        }
-        try log.commit()
-        let epochs = EpochFiles(directories, in: fileSystem)
-        try epochs.writeAccepted(epoch)
-        try epochs.writeCurrent(epoch)
-        let next = nextEpoch(at: time)
-        try epochs.write(
-            EpochFiles.Origin(
-                first: endsFormerEnsemble ? epoch : .zero, next: next > epoch ? next : .zero))
-        // The snapshot comes last: without it, no server starts from what is there.
-        try copy(to: directories.snapshots, in: fileSystem)
-    }
-
-    private func copy(to directory: String, in fileSystem: any FileSystem) throws {
-        let source = try place.fileSystem.open(snapshot.path, .read)
-        let unfinished = directory + "/unfinished-restore"
-        let target = try fileSystem.open(unfinished, .replace)
-        var offset: Int64 = 0
-        while true {
-            let piece = try source.read(at: offset, count: 4 << 20)
-            if piece.isEmpty { break }
-            try target.write(piece.rawSpan, at: offset)
-            offset += Int64(piece.count)
-        }
-        try target.sync()
-        try fileSystem.rename(unfinished, to: directory + "/" + snapshot.name)
-        try fileSystem.syncDirectory(directory)
+    /// Returns the error that names the ways out; `last` is the transaction before the file.
+    func error(after last: Zxid) -> StorageError {
+        let others = "a backup or another server may have the file. What lies before it can be "
+        let removal =
+            next.follows(last)
+            ? ". A crash can also leave an empty log. To go on without it, move it away: writes "
+                + "that it held are then lost" : ""
+        return StorageError(
+            .damaged, "is empty, and may have held the transactions between \(last) and \(next)",
+            path: file.path, advice: others + "restored: --to \(last)" + removal)
     }
 }
 
 extension Zxid {
     /// Returns whether no transaction can lie between `last` and this one.
-    fileprivate func follows(_ last: Zxid) -> Bool {
+    func follows(_ last: Zxid) -> Bool {
         self == last.next || epoch > last.epoch && counter == 1
     }
 }

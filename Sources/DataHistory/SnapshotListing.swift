@@ -8,7 +8,8 @@ package import EnsemblePlan
 package struct SnapshotZnode: Equatable, Sendable {
     package var path: Path
     package var data: [UInt8]?
-    package var acl: [ACL]
+    /// Nil if the snapshot's table does not have it: Apache ZooKeeper writes that table first.
+    package var acl: [ACL]?
     package var stat: StatPersisted
 }
 
@@ -20,7 +21,10 @@ package struct SnapshotListing: SnapshotSink {
     package private(set) var znodeCount = 0
     /// The number of ephemeral znodes of each session that has some.
     package private(set) var ephemeralCounts: [SessionID: Int] = [:]
-    private var table: [Int64: [ACL]] = [:]
+    /// The latest zxid that a znode shows.
+    private(set) var latestZxid = Zxid.zero
+    /// The number -1 means the open ACL, and is in no table.
+    private var table: [Int64: [ACL]] = [-1: ACL.open]
     private let wanted: (RawSpan) -> Bool
     private let show: (SnapshotZnode) -> Void
 
@@ -31,6 +35,9 @@ package struct SnapshotListing: SnapshotSink {
         self.wanted = wanted
         self.show = show
     }
+
+    /// Creates a sink that only counts.
+    init() { self.init(wanted: { _ in false }, show: { _ in }) }
 
     /// The sessions with ephemeral znodes.
     var owners: Set<SessionID> { Set(ephemeralCounts.keys) }
@@ -48,6 +55,7 @@ package struct SnapshotListing: SnapshotSink {
         path: RawSpan, data: RawSpan?, aclIndex: Int64, stat: StatPersisted
     ) {
         znodeCount += 1
+        latestZxid = max(latestZxid, stat.mzxid, stat.pzxid)
         if case .ephemeral(let owner) = OwnerKind(stat.ephemeralOwner) {
             ephemeralCounts[owner, default: 0] += 1
         }
@@ -58,7 +66,7 @@ package struct SnapshotListing: SnapshotSink {
             SnapshotZnode(
                 // Snapshots name the root by an empty path.
                 path: path.isEmpty ? .root : Path(SnapshotListing.copy(path)), data: content,
-                acl: table[aclIndex] ?? ACL.open, stat: stat))
+                acl: table[aclIndex], stat: stat))
     }
 
     /// Does nothing.
@@ -77,7 +85,8 @@ extension SnapshotZnode {
         let owner = stat.ephemeralOwner == 0 ? "" : ", owner 0x\(hexadecimal(stat.ephemeralOwner))"
         return "\(HistoryText.line(path.bytes))  \(HistoryText.size(data)), version \(stat.version)"
             + owner + ", created \(HistoryText.time(stat.ctime)) in \(stat.czxid), "
-            + "changed \(HistoryText.time(stat.mtime)) in \(stat.mzxid), \(HistoryText.acl(acl))"
+            + "changed \(HistoryText.time(stat.mtime)) in \(stat.mzxid), "
+            + (acl.map(HistoryText.acl) ?? "unknown ACL")
             + HistoryText.value(showsData ? data : nil)
     }
 
@@ -98,7 +107,7 @@ extension SnapshotZnode {
             JSONValue.Field("czxid", .string(stat.czxid.description)),
             JSONValue.Field("changed", .string(HistoryText.time(stat.mtime))),
             JSONValue.Field("mzxid", .string(stat.mzxid.description)),
-            JSONValue.Field("acl", .string(HistoryText.acl(acl))),
+            JSONValue.Field("acl", .string(acl.map(HistoryText.acl) ?? "unknown")),
             JSONValue.Field("cversion", .integer(Int(stat.cversion))),
             JSONValue.Field("aversion", .integer(Int(stat.aversion))),
             JSONValue.Field("pzxid", .string(stat.pzxid.description)),

@@ -122,21 +122,33 @@ extension ZnodeHistory.Event {
     }
 
     /// Returns the change as one line, with the client that it came from.
-    package func line(from client: RecordedClients.Connection?) -> String {
+    package func line(from client: RecordedClients.Connection?, showsData: Bool = false) -> String {
         "\(HistoryText.time(header.time))  \(header.zxid)  \(header.origin(client))  "
-            + detail(client)
+            + detail(client) + HistoryText.value(showsData ? data : nil)
     }
 
     /// Returns the change as JSON on one line, with the client that it came from.
-    package func json(from client: RecordedClients.Connection?) -> JSONValue {
-        .object(
+    package func json(
+        from client: RecordedClients.Connection?, showsData: Bool = false
+    ) -> JSONValue {
+        let value = showsData ? [HistoryText.field(data)] : []
+        return .object(
             [
                 JSONValue.Field("time", .string(HistoryText.time(header.time))),
                 JSONValue.Field("zxid", .string(header.zxid.description)),
                 JSONValue.Field("session", .string(header.session.description)),
                 JSONValue.Field("change", .string(name)),
                 JSONValue.Field("detail", .string(detail(client))),
-            ] + header.fields(client))
+            ] + header.fields(client) + value)
+    }
+
+    /// The data that the change has written; nil if it has written none.
+    private var data: [UInt8]? {
+        switch change {
+        case .created(let create): create.data
+        case .setData(let data, _): data
+        case .setACL, .removed: nil
+        }
     }
 
     private func detail(_ client: RecordedClients.Connection?) -> String {

@@ -14,6 +14,8 @@ package struct SubtreeReturn: Sendable {
         var steps: [Step] = []
         /// The znodes of sessions, which stay, and those that cannot be deleted because of them.
         package var left: [Path] = []
+        /// The counters that are too low after the steps.
+        package var counters: [SequenceCounter] = []
 
         /// The changes, in the order of the paths.
         package var changes: [TreeChange] {
@@ -99,6 +101,7 @@ package struct SubtreeReturn: Sendable {
                     }
                     if let wanted = wanted(path) {
                         plan.steps += try steps(from: znode, to: wanted, path, depth)
+                        if let low = counter(of: path, znode, wanted) { plan.counters.append(low) }
                     } else if let znode {
                         extra.append((path, znode.stat))
                     }
@@ -109,7 +112,32 @@ package struct SubtreeReturn: Sendable {
             depth += 1
         }
         remove(extra, &plan)
+        if wanted(top) != nil, let counter = SequenceCounter.above(top),
+            let stat = try await requests.repeating({
+                try await requests.client.exists(counter.path)
+            }), stat.nextSequenceNumber < counter.wanted
+        {
+            plan.counters.append(counter)
+        }
         return plan
+    }
+
+    /// Returns the former counter of a znode, unless the creation of its children reaches it.
+    private func counter(of path: Path, _ found: ZnodeFound?, _ then: PastZnode) -> SequenceCounter?
+    {
+        let children = then.children.filter {
+            let child = path.appending($0)
+            return wanted(child) != nil && !requests.isSystem(child)
+        }
+        // The servers delete an empty container, and its counter with it.
+        if case .container = then.kind, children.isEmpty { return nil }
+        let numbered = SequenceCounter.next(after: children)
+        let created = Set(children).subtracting(found?.children ?? []).count
+        let reached = (found?.stat.nextSequenceNumber ?? 0) + Int64(created)
+        guard reached < then.nextSequenceNumber else { return nil }
+        return SequenceCounter(
+            path: path, wanted: Int64(then.nextSequenceNumber), hasNumberedChildren: numbered != nil
+        )
     }
 
     private func requireParent() async throws {

@@ -24,6 +24,8 @@ package struct TreeImport: Sendable {
         package var changes = 0
         /// The number of znodes that only the ensemble has, and that stay.
         package var extras = 0
+        /// The counters that parents of sequential znodes need; the caller raises them.
+        package var counters: [SequenceCounter] = []
 
         /// The result before anything was compared.
         package init() {}
@@ -77,6 +79,11 @@ package struct TreeImport: Sendable {
             }
             for visit in visits {
                 visit.changes.forEach(note)
+                if let next = SequenceCounter.next(after: visit.children.lazy.map(\.name)) {
+                    result.counters.append(
+                        SequenceCounter(
+                            path: visit.parent.path, wanted: next, hasNumberedChildren: true))
+                }
                 for name in visit.parent.known.subtracting(visit.children.map(\.name)).sorted() {
                     let path = visit.parent.path.appending(name)
                     guard let levels = try await removable(path) else { continue }
@@ -90,6 +97,7 @@ package struct TreeImport: Sendable {
             }
             for visit in visits.reversed() { pending.add(visit.children, of: visit.parent) }
         }
+        if let counter = SequenceCounter.above(path) { result.counters.append(counter) }
         return result
     }
 

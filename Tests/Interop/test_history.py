@@ -118,7 +118,7 @@ def test_files_that_tell_nothing_are_named(make_server, tmp_path):
         ended, _, err = aviary("history", "/a", "--data", *words)
         assert ended != 0 and text in err, f"{ended} instead of {code}: {err}"
     assert "looks like /app/config" in aviary("history", "a")[2]
-    assert "--from is a zxid" in aviary("log", "--from", "soon")[2]
+    assert "it is a zxid such as" in aviary("log", "--from", "soon")[2]
     server = make_server("aviary").start().wait_serving()
     client = clients.kazoo(server.address)
     for number in range(50):

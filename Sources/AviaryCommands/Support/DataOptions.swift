@@ -30,7 +30,7 @@ struct DataOptions: ParsableArguments {
 
     /// Finds the files; of a backup, those of the newest part.
     func find() throws -> DataPlace {
-        if let path { return try DataOptions.find(path) }
+        if let path { return try DataOptions.findSome(path) }
         let found = try ensemble.find()
         // A server that was stopped long ago lacks the newest transactions.
         let running = found.servers.filter { ServerProcess($0).pid != nil }
@@ -59,9 +59,7 @@ struct DataOptions: ParsableArguments {
     /// Finds the files at a path that a user has named.
     static func find(_ path: String) throws -> DataPlace {
         let fileSystem = ShownReading(POSIXFileSystem())
-        guard path.hasSuffix(".cfg") || path.hasSuffix(".conf") else {
-            return try DataPlace(at: path, in: fileSystem)
-        }
+        guard isConfiguration(path) else { return try DataPlace(at: path, in: fileSystem) }
         let absolute = Program.absolute(path)
         guard let bytes = try AtomicFile.read(absolute, in: fileSystem) else {
             throw Complaint("\(path): there is no such file", .inputIsWrong)
@@ -74,53 +72,58 @@ struct DataOptions: ParsableArguments {
             DataDirectories(data: parsed.dataDirectory, dataLog: parsed.logDirectory),
             in: fileSystem)
     }
+
+    /// Finds the files at a path, and refuses a configuration whose folders have none.
+    static func findSome(_ path: String) throws -> DataPlace {
+        let place = try find(path)
+        guard place.logs.isEmpty, place.snapshots.isEmpty else { return place }
+        throw Complaint(
+            "\(path) leads to \(place.name), and there are neither logs nor snapshots of ZooKeeper. "
+                + "Name the directory that has them")
+    }
+
+    /// Whether a path names the configuration of a server, such as Kafka's `zookeeper.properties`.
+    static func isConfiguration(_ path: String) -> Bool {
+        let fileSystem = POSIXFileSystem()
+        let hasUsualName = path.hasSuffix(".cfg") || path.hasSuffix(".conf")
+        guard (try? fileSystem.list(path)) == nil else { return false }
+        guard let bytes = try? AtomicFile.read(path, in: fileSystem) else { return hasUsualName }
+        // The first bytes of every log and snapshot have a zero, and no text has one.
+        guard !bytes.contains(0) else { return false }
+        let parsed = ServerConfiguration.parse(FileText.decode(bytes), file: path).configuration
+        return hasUsualName || !parsed.dataDirectory.isEmpty
+    }
 }
 
 /// The part of the history that a verb shows.
 struct MomentOptions: ParsableArguments {
     @Option(
         name: .long,
-        help: "Begin at this zxid (0x…) or time (2026-12-23T06:17, @1798005425; UTC).")
-    var from: String?
+        help: "Begin at this zxid (0x…), time (2026-12-23T06:17, UTC) or age (10m).",
+        transform: Moment.option)
+    var from: Moment?
 
-    @Option(name: .long, help: "End at this zxid or time.")
-    var to: String?
-
-    func validate() throws {
-        for (name, text) in [("--from", from), ("--to", to)] {
-            guard let text, Moment(text) == nil else { continue }
-            throw ValidationError(
-                "\(name) is a zxid such as 0x100000002, or a time such as 2026-12-23T06:17:05, "
-                    + "not \(text)")
-        }
-    }
-
-    /// The first transaction that can be wanted.
-    var start: Zxid {
-        if case .zxid(let zxid)? = from.flatMap({ Moment($0) }) { zxid } else { .zero }
-    }
+    @Option(name: .long, help: "End at this zxid, time or age.", transform: Moment.option)
+    var to: Moment?
 
     /// Whether a transaction is too early to be shown.
     func isBefore(_ header: TransactionHeader) -> Bool { isBefore(header.zxid, header.time) }
 
     /// Whether a transaction with this number and time is too early to be shown.
-    func isBefore(_ zxid: Zxid, _ time: Int64) -> Bool {
-        switch from.flatMap({ Moment($0) }) {
-        case .time(let start): time < start
-        case .zxid(let start): zxid < start
-        case nil: false
-        }
-    }
-
-    /// Whether a transaction and all after it are too late to be shown.
-    func isAfter(_ header: TransactionHeader) -> Bool { isAfter(header.zxid, header.time) }
+    func isBefore(_ zxid: Zxid, _ time: Int64) -> Bool { from?.isAfter(zxid, time) ?? false }
 
     /// Whether a transaction with this number and time is too late to be shown.
-    func isAfter(_ zxid: Zxid, _ time: Int64) -> Bool {
-        switch to.flatMap({ Moment($0) }) {
-        case .time(let end): time > end
-        case .zxid(let end): zxid > end
-        case nil: false
-        }
+    func isAfter(_ zxid: Zxid, _ time: Int64) -> Bool { to?.isBefore(zxid, time) ?? false }
+
+    /// Calls `take` for the wanted transactions up to the end, and warns of gaps and wrong clocks.
+    func read(
+        _ place: DataPlace, where isWanted: (RawSpan) -> Bool, take: (Transaction) -> Void
+    ) throws {
+        try LogListing(place, from: from, to: to).read(
+            where: isWanted,
+            note: {
+                Program.flush()
+                Program.note($0)
+            }, take: take)
     }
 }

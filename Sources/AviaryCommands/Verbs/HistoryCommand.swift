@@ -22,6 +22,9 @@ struct HistoryCommand: ParsableCommand {
     @OptionGroup var moments: MomentOptions
     @OptionGroup var output: OutputOptions
 
+    @Flag(name: .long, help: "Also show the data: as text, and with --json in Base64.")
+    var values = false
+
     func validate() throws {
         _ = try ClientOptions.path(path)
     }
@@ -49,15 +52,16 @@ struct HistoryCommand: ParsableCommand {
                 let isGone = isKnown && former == nil && !isUnknown
                 if !output.json, let line = line(of: former, isGone, gap) { Program.showPart(line) }
                 isKnown = isKnown || former != nil
-                var scan = try LogScan(place.logs, from: moments.start, in: place.fileSystem)
-                while let (entry, file, offset) = try scan.next(where: { history.concerns($0) }) {
-                    let transaction = try Transaction(reading: entry, in: file, at: offset)
-                    if moments.isAfter(transaction.header) { break }
+                try moments.read(place) { bytes in
+                    history.concerns(bytes)
+                } take: { transaction in
                     history.take(transaction)
                     for event in history.takeEvents() where !moments.isBefore(event.header) {
                         let client = clients.connection(of: event.header)
                         Program.showPart(
-                            output.json ? event.json(from: client).text : event.line(from: client))
+                            output.json
+                                ? event.json(from: client, showsData: values).text
+                                : event.line(from: client, showsData: values))
                         isKnown = true
                     }
                 }
@@ -76,9 +80,11 @@ struct HistoryCommand: ParsableCommand {
     private func line(
         of former: SnapshotZnode?, _ isGone: Bool, _ gap: BackupFolder.Gap?
     ) -> String? {
-        guard let gap else { return former.map { "before these logs: \($0.line())" } }
+        guard let gap else {
+            return former.map { "before these logs: \($0.line(showsData: values))" }
+        }
         guard gap.note != nil, moments.from == nil else { return nil }
-        if let former { return "before the next logs: \(former.line())" }
+        if let former { return "before the next logs: \(former.line(showsData: values))" }
         return isGone ? "before the next logs: there is no \(path)" : nil
     }
 

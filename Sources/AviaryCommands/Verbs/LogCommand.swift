@@ -38,12 +38,11 @@ struct LogCommand: ParsableCommand {
             try parts.forEach(within: moments) { place, gap in
                 defer { Program.flush() }
                 if let note = gap?.note { Program.note(note) }
-                var scan = try LogScan(place.logs, from: moments.start, in: place.fileSystem)
-                while let (entry, file, offset) = try scan.next() {
-                    let transaction = try Transaction(reading: entry, in: file, at: offset)
-                    if moments.isAfter(transaction.header) { break }
-                    if moments.isBefore(transaction.header) { continue }
-                    if let wanted, !transaction.body.concerns(wanted) { continue }
+                try moments.read(place) { _ in
+                    true
+                } take: { transaction in
+                    if moments.isBefore(transaction.header) { return }
+                    if let wanted, !transaction.body.concerns(wanted) { return }
                     let client = clients.connection(of: transaction.header)
                     Program.showPart(
                         output.json
@@ -51,17 +50,6 @@ struct LogCommand: ParsableCommand {
                             : transaction.line(from: client, showsData: values))
                 }
             }
-        }
-    }
-}
-
-extension Transaction {
-    /// Decodes a transaction of a log; an error names the file and the offset.
-    init(reading entry: LogEntry, in file: DataFile, at offset: Int64) throws {
-        do { self = try Transaction(decoding: entry.bytes) } catch {
-            throw StorageError(
-                .damaged, "transaction \(entry.zxid) cannot be decoded (\(error))",
-                path: file.path, offset: offset)
         }
     }
 }

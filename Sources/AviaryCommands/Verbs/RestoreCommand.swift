@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryClient
 import AviaryEnsemble
 import AviaryRecords
-import Backups
 import DataHistory
 import EnsemblePlan
 import ServerHosts
@@ -9,7 +9,7 @@ import Specs
 import Storage
 import TreeFiles
 
-/// The verb `aviary restore DATA [--to MOMENT] [--into DIR]… [--path ZNODE] [--plan]`.
+/// The verb `aviary restore [DATA] [--to MOMENT] [--into DIR]… [--path ZNODE] [--plan]`.
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
@@ -22,14 +22,20 @@ struct RestoreCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: "The folder of a backup, a server's data directory or a copy of it, or a zoo.cfg.",
+        help: """
+            The folder of a backup, a server's data directory or a copy of it, a zoo.cfg, or a \
+            snapshot. Default: the ensemble's own files and backups.
+            """,
         completion: .directory)
-    var data: String
+    var data: String?
 
     @Option(
         name: .long,
-        help: "The zxid (0x…) or time (2026-12-23T06:17, UTC) to go back to. Default: the end.")
-    var to: String?
+        help: """
+            The zxid (0x…), time (2026-12-23T06:17, UTC) or age (10m) to go back to. Default: the \
+            end.
+            """, transform: Moment.option)
+    var to: Moment?
 
     @Option(name: .long, help: "A data directory without data (repeatable).")
     var into: [String] = []
@@ -40,15 +46,18 @@ struct RestoreCommand: AsyncParsableCommand {
     @Flag(name: .customLong("plan"), help: "Show what would be lost, and change nothing.")
     var isOnlyPlanned = false
 
+    @Flag(name: .long, help: "Allow the data of another ensemble to replace data of this one.")
+    var otherEnsemble = false
+
     @OptionGroup var seen: SeenOptions
     @OptionGroup var client: ClientOptions
 
     private var ensemble: EnsembleOptions { client.ensemble }
 
     func validate() throws {
-        if let to, Moment(to) == nil {
+        if data == nil, to == nil || client.server != nil {
             throw ValidationError(
-                "--to is a zxid such as 0x100000002, or a time such as 2026-12-23T06:17:05, not \(to)"
+                "name a backup or a data directory; or, for an ensemble of this machine, --to MOMENT"
             )
         }
         if seen.above != nil, into.isEmpty { throw ValidationError("--above needs --into DIR") }
@@ -70,15 +79,27 @@ struct RestoreCommand: AsyncParsableCommand {
         if let path { return try await restore(Path(path)) }
         try Program.run {
             if into.isEmpty { settle() }
-            var restoration = try find()
+            let source = try find()
+            var restoration = source.restoration
             // All servers need the same history, to the last byte.
             let now = Int64(MachineProbe.time * 1000)
             let restored = RestoredEpochs(in: ensemble.place.home, at: now)
             restoration.latestEpoch = max(restoration.latestEpoch, seen.epoch)
             restoration.epochOfOthers = restored.latest
             // From here on, nothing may end this early, also not a reader that has seen enough.
-            Program.showAndGoOn(
-                account(of: restoration, into.isEmpty ? later(than: restoration) : nil))
+            if into.isEmpty, let found = try? ensemble.find() {
+                Program.showAndGoOn(source.heading(target: found.folder.title))
+                let isForeign = source.isForeign(to: found.folder)
+                // The zxids of two ensembles have nothing to do with each other.
+                let later = isForeign ? nil : later(than: restoration, in: found)
+                Program.showAndGoOn(account(of: restoration, later))
+                if isForeign || source.ensemble == nil, found.mayHaveZnodes {
+                    Program.showAndGoOn("All present data of \(found.folder.name) is replaced.")
+                    try requireConsent(source, found.folder)
+                }
+            } else {
+                Program.showAndGoOn(account(of: restoration, nil))
+            }
             if !into.isEmpty {
                 seen.advise(
                     for: restoration.epoch(at: now), restored,
@@ -112,19 +133,16 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 
     /// Finds the way to the moment.
-    private func find() throws -> Restoration {
+    private func find() throws -> RestoreSource {
         do {
-            let restoration = try way()
-            if case .zxid(let zxid)? = to.flatMap({ Moment($0) }), zxid > restoration.end {
-                Program.note("\(data) has nothing from after \(restoration.end)")
+            let source: RestoreSource
+            if let data {
+                source = try RestoreSource(data, to: to)
+            } else {
+                source = try RestoreSource(bestOf: ensemble.find(), to: to ?? .time(.max))
             }
-            let end = restoration.partlyThrough == nil ? ". This moment does not need it" : ""
-            for error in restoration.damage {
-                let damage = DamageSearch.located(error, in: POSIXFileSystem())
-                let place = damage.offset.map { " at offset \($0)" } ?? ""
-                Program.note("\(damage.path) is damaged\(place): \(damage.message)\(end)")
-            }
-            return restoration
+            source.tell(about: to)
+            return source
         } catch let error as StorageError {
             // Such an error has nothing to do with the rights of the user.
             guard error.code == .notFound else { throw error }
@@ -132,39 +150,23 @@ struct RestoreCommand: AsyncParsableCommand {
         }
     }
 
-    private func way() throws -> Restoration {
-        let moment = to.flatMap { Moment($0) }
-        let backup = try BackupFolder(data, in: ShownReading(POSIXFileSystem()))
-        guard backup.parts.isEmpty else {
-            let way = try backup.way(to: moment)
-            var restoration = try Restoration(way.place, to: way.moment)
-            restoration.latestEpoch = backup.latestEpoch
-            if case .time(let time)? = moment, let end = BackupStatus(of: data)?.complete,
-                time > end
-            {
-                Program.note("The backup has nothing from after \(HistoryText.time(end))")
-            }
-            return restoration
-        }
-        let place = try DataOptions.find(data)
-        if place.logs.isEmpty {
-            Program.note(
-                "there is no log here, only snapshots. If the server has a dataLogDir, name its "
-                    + "zoo.cfg instead of the directory")
-        }
-        return try Restoration(place, to: moment)
+    /// Refuses the data of another ensemble for one that has data, unless the user has allowed it.
+    private func requireConsent(_ source: RestoreSource, _ folder: EnsembleFolder) throws {
+        guard source.isForeign(to: folder), !otherEnsemble else { return }
+        let text =
+            "\(source.name) belongs to another ensemble, \(source.ensemble ?? ""), and "
+            + "\(folder.name) has data of its own. Choose the right ensemble with --ensemble NAME. "
+            + "To replace the data of \(folder.name) nevertheless, add --other-ensemble"
+        guard isOnlyPlanned else { throw Complaint(text) }
+        Program.note(text)
     }
 
     /// Returns what the servers of the ensemble have, and the files of the history do not.
-    private func later(than restoration: Restoration) -> LaterWrites? {
-        guard let found = try? ensemble.find() else { return nil }
+    private func later(than restoration: Restoration, in found: ManagedEnsemble) -> LaterWrites {
         var writes = LaterWrites()
         for files in found.servers where files.site.problem == nil {
-            let directories = DataDirectories(
-                data: files.dataDirectory, dataLog: files.server.dataLogDir)
             // Damage is no reason to hide what can be read.
-            let place = try? DataPlace(directories, in: ShownReading(files.fileSystem))
-            if let place { try? writes.read(place, after: restoration.end) }
+            try? writes.read(files.dataPlace(), after: restoration.end)
         }
         return writes
     }
@@ -192,7 +194,7 @@ struct RestoreCommand: AsyncParsableCommand {
     private func part(of restoration: Restoration) -> String? {
         restoration.partlyThrough.map { end in
             "A part of the later ones, up to \(end), stays: the snapshot has them, and the log is "
-                + "damaged. Of a write to several znodes, some may be missing."
+                + "damaged or missing. Of a write to several znodes, some may be missing."
         }
     }
 
@@ -201,7 +203,7 @@ struct RestoreCommand: AsyncParsableCommand {
         var found = try ensemble.find()
         let name = found.folder.name
         let now = Int64(MachineProbe.time * 1000)
-        let former = "before-restore-\(now / 1000)"
+        var former = "before-restore-\(now / 1000)"
         // No other command starts a server meanwhile.
         try found.exclusively(for: "restore") { found in
             try found.folder.requireRecovered()
@@ -210,6 +212,7 @@ struct RestoreCommand: AsyncParsableCommand {
                     "\(name) runs. Stop it first: aviary down --ensemble \(name). Or restore into new "
                         + "directories: --into DIR", .failed)
             }
+            former = found.freeName(former)
             // Clients may have seen later epochs than those in a backup.
             let epochs = found.servers.compactMap(\.currentEpoch).compactMap { Int32(exactly: $0) }
             var restoration = restoration
@@ -228,7 +231,20 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 }
 
+extension ManagedEnsemble {
+    /// Returns the name, with a number after it if the directory of a server has it already.
+    fileprivate func freeName(_ name: String) -> String {
+        let taken = servers.flatMap { (try? $0.fileSystem.list($0.dataDirectory)) ?? [] }
+        var (free, number) = (name, 2)
+        while taken.contains(free) { (free, number) = ("\(name)-\(number)", number + 1) }
+        return free
+    }
+}
+
 extension EnsembleFolder {
+    /// The ensemble with its identity, which tells two of one name apart.
+    fileprivate var title: String { "ensemble \(identity ?? name)" }
+
     /// Says that a restore was interrupted, before something completes it.
     func noteOpenRestore() {
         guard hasOpenRestore else { return }
@@ -244,14 +260,22 @@ extension RestoreCommand {
                 throw Complaint(
                     "leave out the path after --server: --path is the whole path", .misused)
             }
-            let restoration = try find()
+            let source = try find()
+            let restoration = source.restoration
+            let folder = client.ownFolder
+            Program.note(source.heading(target: folder?.title ?? client.server ?? "localhost:2181"))
+            if let folder, source.isForeign(to: folder),
+                try await session.getChildren(.root).children.contains(where: { $0 != "zookeeper" })
+            {
+                try requireConsent(source, folder)
+            }
             let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
             if let part = part(of: restoration) { Program.note(part) }
             let past = try restoration.znodes(below: top) {
                 ReadingLine.show("collecting", detail: ", \($0) znodes so far")
             }
-            let way = SubtreeReturn(
-                top, to: past, through: ZnodeRequests(session, chroot: chroot))
+            let requests = ZnodeRequests(session, chroot: chroot)
+            let way = SubtreeReturn(top, to: past, through: requests)
             let plan = try await way.plan {
                 ReadingLine.show("comparing", detail: ", \($0) znodes so far")
             }
@@ -263,20 +287,43 @@ extension RestoreCommand {
                 Program.showAndGoOn("= \(path) stays: a session uses it")
             }
             let count = plan.changes.count.counted("change")
-            guard !isOnlyPlanned, !plan.changes.isEmpty else {
-                return Program.note("\(top) as it was at \(restoration.target)\(time): \(count)")
+            let moment = "\(restoration.target)\(time)"
+            guard !isOnlyPlanned, !plan.changes.isEmpty || !plan.counters.isEmpty else {
+                SequenceCounter.tell(plan.counters, "must be raised")
+                return Program.note("\(top) as it was at \(moment): \(count)")
             }
-            let result = try await way.perform(plan) {
-                ReadingLine.show("changing", detail: ", \($0) of \(count)")
+            let result: SubtreeReturn.Result
+            let low: [SequenceCounter]
+            do {
+                result = try await way.perform(plan) {
+                    ReadingLine.show("changing", detail: ", \($0) of \(count)")
+                }
+                low = try await requests.raiseAndTell(plan.counters)
+            } catch {
+                throw Unfinished(state: "\(top) is only partly restored", cause: error)
             }
-            Program.note(
-                "\(top) is as it was at \(restoration.target)\(time): "
-                    + result.changes.counted("change"))
-            guard !result.conflicts.isEmpty else { return }
+            try conclude(top, at: moment, result, low)
+        }
+    }
+
+    /// Says how far the subtree is back; throws if programs cannot go on with it as before.
+    private func conclude(
+        _ top: Path, at moment: String, _ result: SubtreeReturn.Result, _ low: [SequenceCounter]
+    ) throws {
+        let queue = low.first(where: \.hasNumberedChildren)
+        let state = result.conflicts.isEmpty && queue == nil ? "as it was at" : "partly restored to"
+        Program.note("\(top) is \(state) \(moment): \(result.changes.counted("change"))")
+        if result.changes > 0 { Program.note(ZnodeRequests.noteOnNewStats) }
+        if !result.conflicts.isEmpty {
             let paths = result.conflicts.prefix(20).map(\.description).joined(separator: "\n  ")
             throw Complaint(
                 "\(result.conflicts.count.counted("znode")) stayed, because others changed them "
                     + "meanwhile. The same command with --plan shows the difference:\n  \(paths)")
         }
+        guard let queue else { return }
+        throw Complaint(
+            "the children of \(queue.path) are back, but new ones would come before them. Let the "
+                + "consumers take them before the producers start, or restore the whole ensemble, "
+                + "which keeps all counters")
     }
 }

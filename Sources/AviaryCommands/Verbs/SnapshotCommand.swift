@@ -10,8 +10,9 @@ struct SnapshotCommand: ParsableCommand {
         commandName: "snapshot",
         abstract: "Show the znodes in a server's newest snapshot, one a line.",
         discussion: """
-            The server may run meanwhile. Later changes are in its log: aviary log. Without \
-            --values, only the size of data is shown.
+            It takes no snapshot; 'aviary backup' keeps a copy of the data. The server may run \
+            meanwhile. Later changes are in its log: aviary log. Without --values, only the size of \
+            data is shown.
             """)
 
     @OptionGroup var data: DataOptions
@@ -51,8 +52,13 @@ struct SnapshotCommand: ParsableCommand {
             if sessions { show(sessionsOf: listing) }
             Program.flush()
             Program.note(
-                "\(file.path): \(listing.znodeCount.counted("znode")), "
+                "\(place.path(of: file)): \(listing.znodeCount.counted("znode")), "
                     + "\(listing.sessions.count.counted("session"))")
+            var scan = try LogScan(place.logs, from: file.zxid.next, in: place.fileSystem)
+            guard (try? scan.next()) != nil else { return }
+            Program.note(
+                "This is not the present data: the snapshot is of \(file.zxid), and later changes "
+                    + "are in the log. To see them: aviary log")
         }
     }
 

@@ -42,13 +42,14 @@ struct TreeExportCommand: AsyncParsableCommand {
             let left =
                 result.ephemerals == 0
                 ? "" : "; left out \(result.ephemerals) ephemeral, which end with their sessions"
+            let count = result.znodes == 1 ? "1 znode is" : "\(result.znodes) znodes are"
             output.show(
                 .object([
                     JSONValue.Field("path", .string(path)),
                     JSONValue.Field("directory", .string(directory)),
                     JSONValue.Field("znodes", .integer(result.znodes)),
                     JSONValue.Field("ephemerals", .integer(result.ephemerals)),
-                ]), "\(path): \(result.znodes) znodes are in \(directory)\(left)")
+                ]), "\(path): \(count) in \(directory)\(left)")
         }
     }
 }
@@ -79,13 +80,19 @@ struct TreeOptions: ParsableArguments {
     func run(_ mode: TreeImport.Mode) async throws -> TreeImport.Result {
         var result = TreeImport.Result()
         try await client.perform { session, chroot in
-            result = try await TreeImport(
-                try folder(mode), to: Path(path), through: ZnodeRequests(session, chroot: chroot),
-                mode
-            ).run { change in
-                let text = output.json ? change.json.text : change.text
-                // An import must not end halfway because a reader has seen enough.
-                if mode == .compare { Program.show(text) } else { Program.showAndGoOn(text) }
+            let requests = ZnodeRequests(session, chroot: chroot)
+            let work = TreeImport(try folder(mode), to: Path(path), through: requests, mode)
+            var hasChanged = false
+            do {
+                result = try await work.run { change in
+                    let text = output.json ? change.json.text : change.text
+                    hasChanged = mode != .compare
+                    // An import must not end halfway because a reader has seen enough.
+                    if mode == .compare { Program.show(text) } else { Program.showAndGoOn(text) }
+                }
+                if mode != .compare { _ = try await requests.raiseAndTell(result.counters) }
+            } catch  where hasChanged {
+                throw Unfinished(state: "\(path) is partly imported", cause: error)
             }
         }
         return result
@@ -122,7 +129,8 @@ struct TreeImportCommand: AsyncParsableCommand {
         let extras =
             result.extras == 0
             ? "" : "; \(result.extras) more have no file, and --delete would delete them"
-        Program.note("\(tree.path): \(result.changes) changes\(extras)")
+        Program.note("\(tree.path): \(result.changes.counted("change"))\(extras)")
+        if result.changes > 0 { Program.note(ZnodeRequests.noteOnNewStats) }
     }
 }
 
@@ -140,23 +148,5 @@ struct TreeDiffCommand: AsyncParsableCommand {
     func run() async throws {
         guard try await tree.run(.compare).changes > 0 else { return }
         throw ExitCode(ExitStatus.planHasChanges.rawValue)
-    }
-}
-
-extension ClientOptions {
-    /// Performs requests in a session that ends afterwards, and explains their errors.
-    func perform(_ work: (ZooKeeperClient, Chroot) async throws -> Void) async throws {
-        try await Program.run {
-            let addresses = try addresses()
-            let client = try await connect(addresses)
-            do {
-                try await work(client, addresses.chroot)
-            } catch {
-                await client.close()
-                throw (error as? ZooKeeperError).map { ClientOptions.complaint($0, addresses) }
-                    ?? error
-            }
-            await client.close()
-        }
     }
 }
