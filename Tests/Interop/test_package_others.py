@@ -2,6 +2,7 @@
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 
 import pytest
@@ -77,6 +78,33 @@ def stub(tmp_path, monkeypatch):
     (files / "bin/aviary").chmod(0o755)
     package.pack_debian(files, "1.0", 315532800)
     return files.parent
+
+
+@pytest.mark.machine
+@pytest.mark.budget(300)
+@pytest.mark.parametrize("first", ["", "dpkg -r zookeeperd"], ids=["dpkg", "as-apt-does"])
+def test_units_that_need_the_service_run_after_each_change_of_packages(stub: pathlib.Path, first: str) -> None:
+    cleanroom.prepare()
+    subprocess.run(["apt-get", "download", "zookeeper", "zookeeperd"], cwd=stub, check=True)
+    units = "systemctl is-active zookeeper kafka behind stopped || true"
+    try:
+        with booted.Machine({"/artefacts": stub}, java=True) as machine:
+            machine(r"""
+                dpkg --force-depends -i /artefacts/zookeeper*.deb
+                echo "JAVA_OPTS=-Da=1; export JAVA_TOOL_OPTIONS=\"-Db='1 2'\"" >>/etc/default/zookeeper
+                for each in kafka:zookeeper behind:kafka stopped:zookeeper; do
+                    printf '[Unit]\nRequires=%s\nAfter=%s\n[Service]\nExecStart=/bin/sleep infinity\n' ${each#*:}.service ${each#*:}.service \
+                        >/etc/systemd/system/${each%:*}.service
+                done
+                systemctl daemon-reload
+                systemctl start behind""")
+            said = machine(f"{first}\ndpkg -i /artefacts/aviary_*.deb")
+            assert machine(units).split() == ["active", "active", "active", "inactive"] and "kafka.service was stopped" in said, said
+            assert machine("cat /etc/zookeeper/conf/java.env").splitlines() == ['SERVER_JVMFLAGS="-Da=1"', """JAVA_TOOL_OPTIONS="-Db='1 2'\""""]
+            machine("dpkg -r aviary; dpkg --force-depends -i /artefacts/zookeeperd_*.deb")
+            assert machine(units).split() == ["active", "active", "active", "inactive"]
+    except booted.NoSystemd as error:
+        pytest.skip(str(error))
 
 
 @pytest.mark.machine
