@@ -136,11 +136,12 @@ extension ConfigurationKey {
         .number("maxClientCnxns", .fromMinusOne, .file) { $0.connectionsPerAddressMax = Int($1) },
         .javaNumber("maxCnxns", .fromMinusOne) { $0.connectionsMax = Int($1) },
         .javaNumber("globalOutstandingLimit", .fromOne) { $0.outstandingRequestsMax = Int($1) },
-        .javaNumber("jute.maxbuffer", 1...Int64(Int32.max / 4), .bareProperty) {
-            $0.requestSizeMax = Int($1)
+        // No transaction is that large, and the sum of both limits must fit into 32 bits.
+        .javaNumber("jute.maxbuffer", .fromOne, .bareProperty) {
+            $0.requestSizeMax = min(Int($1), Int(Int32.max / 4))
         },
-        .javaNumber("jute.maxbuffer.extrasize", 0...Int64(Int32.max / 4)) {
-            $0.requestSizeExtra = Int($1)
+        .javaNumber("jute.maxbuffer.extrasize", .fromZero) {
+            $0.requestSizeExtra = min(Int($1), Int(Int32.max / 4))
         },
         .flag("localSessionsEnabled", \.localSessionsEnabled, .file),
         .flag("localSessionsUpgradingEnabled", \.localSessionsUpgradingEnabled, .file),
