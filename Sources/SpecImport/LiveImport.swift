@@ -6,6 +6,7 @@ internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import ServerProbes
 internal import Specs
 
 /// The answer of one running server.
@@ -16,6 +17,10 @@ private struct LiveServer: Sendable {
     var members: Membership
     /// The lowest byte of the server's id, with which the ids of its sessions begin.
     var idByte: UInt8
+    /// Whether it is Apache's leader, and only its znode has told the members, which can be old.
+    var isDoubtful = false
+    /// The epoch of its last transaction; nil if it does not tell.
+    var epoch: Epoch?
 }
 
 extension EnsembleImport {
@@ -36,7 +41,7 @@ extension EnsembleImport {
                 "each server must be asked, so name them instead of dns-srv://: "
                     + "HOST:PORT,HOST:PORT")
         }
-        var found = try await answers(addresses, authentication)
+        var found = corrected(try await answers(addresses, authentication))
         var membership = try agreed(found)
         for place in membership.members.indices where membership.members[place].quorum.isWildcard {
             resolve(&membership.members[place], found)
@@ -73,6 +78,12 @@ extension EnsembleImport {
         }
         let spec = EnsembleSpec(name: name, runtime: "external", config: [], servers: servers)
         var result = try EnsembleImport(spec: spec).checked()
+        if found.count == 1, found[0].isDoubtful, membership.members.count > 1 {
+            result.notes.append(
+                "only the leader at \(found[0].address) has told the members, and Apache ZooKeeper's "
+                    + "leader can show old ones. If a server.N line was ever changed, name a follower too"
+            )
+        }
         for member in membership.members {
             let own = found.filter { $0.idByte == member.id.lowestByte }
             if own.count == 1 { result.named[member.id.number] = own[0].address }
@@ -81,6 +92,35 @@ extension EnsembleImport {
         let unnamed = membership.members.filter { result.named[$0.id.number] == nil }
         if unnamed.count == 1, silent.count == 1 { result.named[unnamed[0].id.number] = silent[0] }
         return result
+    }
+
+    /// Replaces the members that Apache's leader shows in its znode, if they have no version.
+    ///
+    /// Its answer to `conf` counts first, and then what a follower in its epoch shows.
+    private static func corrected(_ servers: [LiveServer]) -> [LiveServer] {
+        guard servers.contains(where: { $0.members.version == 0 }) else { return servers }
+        var found = servers
+        let places = found.map { ServerPlace(host: $0.address.host, port: $0.address.port) }
+        for (index, summary) in ServerPlace.summaries(places).enumerated() {
+            found[index].epoch = summary.zxid?.epoch
+            guard summary.isLeaderOfApache, found[index].members.version == 0 else { continue }
+            let answer = ServerPlace.ask("conf", [places[index]])[0]
+            let shown = Membership.shown(in: answer ?? "")
+            found[index].members = shown ?? found[index].members
+            found[index].isDoubtful = shown == nil
+        }
+        // With two leaders, or two servers of one id, the addresses are those of several ensembles.
+        let leaders = found.indices.filter { found[$0].isDoubtful }
+        guard leaders.count == 1, Set(found.map(\.idByte)).count == found.count else {
+            return found
+        }
+        let leader = found[leaders[0]]
+        let follower = found.first { other in
+            !other.isDoubtful && other.epoch == leader.epoch && other.members.version == 0
+                && other.members.members.contains { $0.id.lowestByte == leader.idByte }
+        }
+        if let follower { found[leaders[0]].members = follower.members }
+        return found
     }
 
     /// Asks all servers at the same time; throws if none answers.
@@ -174,6 +214,12 @@ extension EnsembleImport {
     /// Returns the newest members; throws if the servers are not of one ensemble.
     private static func agreed(_ found: [LiveServer]) throws(EnsembleError) -> Membership {
         if let alone = found.first(where: { $0.members.members.isEmpty }) {
+            guard !alone.isDoubtful else {
+                throw EnsembleError(
+                    .failed,
+                    "the leader at \(alone.address) shows no members, as Apache ZooKeeper's does if it "
+                        + "once stood alone. Name a follower too: HOST:PORT,HOST:PORT")
+            }
             throw EnsembleError(
                 .failed,
                 "the server at \(alone.address) is standalone, so it has no members. Import its "
