@@ -1,8 +1,8 @@
 /// The settings in the environment of a server's process, with the variable names that Apache
 /// ZooKeeper's scripts read.
 package struct ServerEnvironment: Equatable, Sendable {
-    /// The content of `JVMFLAGS` and `SERVER_JVMFLAGS`.
-    package var javaFlags = ""
+    /// The options in all of `optionNames`.
+    package var javaFlags: [String] = []
     /// Whether the start fails if the data directory is missing, whatever zoo.cfg says.
     package var forbidsNewDirectories = false
     /// Variables that are set but have no effect here.
@@ -21,10 +21,23 @@ package struct ServerEnvironment: Equatable, Sendable {
         "ZOO_LOG4J_PROP", "ZOO_LOG_DIR", "ZOO_LOG_FILE", "ZOO_NOEXEC",
     ]
 
-    /// The other variables that are read, or that may occur in the values of those.
-    private static let namesRead = [
-        "HOME", "JVMFLAGS", "SERVER_JVMFLAGS", "USER", "ZOO_DATADIR_AUTOCREATE_DISABLE",
+    /// The variable in which a takeover keeps the options of the old server.
+    ///
+    /// No file of Apache ZooKeeper's installation sets it, so none can override it.
+    package static let keptName = "AVIARY_JVMFLAGS"
+
+    /// The variables with options, in the order of a JVM that Apache's scripts start: the last value of
+    /// a property counts.
+    package static let optionNames = [
+        "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS",
+        keptName,
     ]
+
+    /// The other variables that are read, or that may occur in the values of those.
+    private static let namesRead = optionNames + ["HOME", "USER", "ZOO_DATADIR_AUTOCREATE_DISABLE"]
+
+    /// The file in which Apache's scripts keep the process id; nil for the one in the data directory.
+    package var pidFile: String? { variables["ZOOPIDFILE"].flatMap { $0.isEmpty ? nil : $0 } }
 
     /// Properties that every Java process has, such as `user.home`.
     package var facts: [String: String] = [:]
@@ -32,7 +45,7 @@ package struct ServerEnvironment: Equatable, Sendable {
 
     /// Creates an environment with only these flags.
     package init(javaFlags: String = "") {
-        self.init { $0 == "JVMFLAGS" ? javaFlags : nil }
+        self.init { $0 == ServerEnvironment.keptName ? javaFlags : nil }
     }
 
     /// Reads an environment.
@@ -47,10 +60,26 @@ package struct ServerEnvironment: Equatable, Sendable {
 
     private mutating func read() {
         func isSet(_ name: String) -> Bool { variables[name]?.isEmpty == false }
-        javaFlags = ["SERVER_JVMFLAGS", "JVMFLAGS"].filter(isSet).compactMap { variables[$0] }
-            .joined(separator: " ")
+        javaFlags = JavaOptions.effective(ServerEnvironment.optionNames.flatMap { options(in: $0) })
         forbidsNewDirectories = isSet("ZOO_DATADIR_AUTOCREATE_DISABLE")
         withoutEffect = ServerEnvironment.namesWithoutEffect.filter(isSet)
+    }
+
+    private func options(in name: String) -> [String] {
+        let text = variables[name] ?? ""
+        // Apache's scripts cut their variables at all white space, also between quotes.
+        guard name == "SERVER_JVMFLAGS" || name == "JVMFLAGS" else {
+            return JavaWords.inVariable(text)
+        }
+        return text.split(whereSeparator: \.isWhitespace).map(String.init)
+    }
+
+    /// The options in other variables that lose against those of a takeover.
+    private var overridden: [String] {
+        let kept = JavaOptions.properties(options(in: ServerEnvironment.keptName))
+        let others = JavaOptions.properties(
+            ServerEnvironment.optionNames.dropLast().flatMap { options(in: $0) })
+        return others.filter { kept[$0.key] ?? $0.value != $0.value }.map { "-D\($0.key)" }.sorted()
     }
 
     /// The files next to zoo.cfg that the scripts of Apache ZooKeeper run before a server starts,
@@ -103,5 +132,8 @@ package struct ServerEnvironment: Equatable, Sendable {
             options.ofJava + withoutEffect,
             "accepted without effect, because there is no JVM and no start script: ")
             + note(options.misplaced, "these work only in the file: ")
+            + note(
+                overridden,
+                "without effect, because \(ServerEnvironment.keptName) has other values: ")
     }
 }

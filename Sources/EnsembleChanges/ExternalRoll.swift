@@ -138,6 +138,7 @@ package final class ExternalRoll {
     ) throws {
         let watch = RestartWatch(place)
         defer { watch.end() }
+        let before = settings(at: place)
         switch means {
         case .command(let command):
             // An interruption does not stop a command that already runs.
@@ -159,6 +160,7 @@ package final class ExternalRoll {
         left.removeAll { $0 == member.id.number }
         outdated[member.id.number] = nil
         restarted.insert(member.id)
+        if let before { try compare(before, of: member, at: place) }
     }
 
     /// Waits until the server of a completed command has restarted.
@@ -243,6 +245,30 @@ package final class ExternalRoll {
 }
 
 extension ExternalRoll {
+    /// Returns the settings of a server of this machine that a person or a command replaces by Aviary.
+    ///
+    /// With `--services`, each host compares the settings itself.
+    private func settings(at place: ServerPlace) -> RunningSettings? {
+        if case .services = means { return nil }
+        guard product == .aviary else { return nil }
+        return LocalServer.find(atClientPort: place.port, of: place.host)
+            .flatMap { RunningSettings(of: $0) }
+    }
+
+    /// Throws if the new server has other settings than the old one had.
+    private func compare(
+        _ before: RunningSettings, of member: Member, at place: ServerPlace
+    ) throws(EnsembleError) {
+        guard let names = settings(at: place).flatMap({ before.differences(to: $0) }) else {
+            return
+        }
+        throw EnsembleError(
+            .failed,
+            "server \(member.id) has other settings than before: \(names). Nothing more is replaced. "
+                + "Restart it in the folder of the old server, and with the -D options of that one in "
+                + "AVIARY_JVMFLAGS. To go on: \(resume)")
+    }
+
     func answers(_ place: ServerPlace) -> Bool {
         ServerPlace.summaries([place])[0].product != nil
     }

@@ -47,6 +47,26 @@ private func parse(
     #expect(problems[3].hasSuffix("-Dzookeeper.nio.numWorkerThreads"))
 }
 
+@Test func `the variables of a JVM count in its order, and those of a takeover last`() {
+    let names = [
+        "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JVMFLAGS", "_JAVA_OPTIONS", "AVIARY_JVMFLAGS",
+    ]
+    var variables: [String: String] = [:]
+    for (place, name) in names.enumerated() {
+        variables[name] = "-Djute.maxbuffer=\(1000 + place)"
+        #expect(parse(variables).0.requestSizeMax == 1000 + place)
+    }
+    #expect(parse(variables).1.last?.hasSuffix("has other values: -Djute.maxbuffer") ?? false)
+    #expect(parse(["JDK_JAVA_OPTIONS": "@options"]).1.last?.hasSuffix(": @options") ?? false)
+}
+
+@Test func `options keep their spaces and quotes`() {
+    let words = ["-Da=CN=admin,O=My Company", "-Db=it's \"so\"", "-Dc=\\$x"]
+    #expect(JavaWords.inVariable(JavaWords.variable(of: words)) == words)
+    let file = "-Da=\"1 \\\n   2\" # -Db=1\r\n'-Dc=\\t#' -Dd=c:\\x"
+    #expect(JavaWords.inFile(file) == ["-Da=1 2", "-Dc=\t#", "-Dd=c:\\x"])
+}
+
 @Test func `if both variables set an option, JVMFLAGS takes precedence`() {
     let configuration = parse([
         "JVMFLAGS": "-Djute.maxbuffer=2000", "SERVER_JVMFLAGS": "-Djute.maxbuffer=1000",

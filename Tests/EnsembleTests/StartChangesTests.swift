@@ -31,7 +31,7 @@ import Testing
 
         deinit { try? FileManager.default.removeItem(atPath: root) }
 
-        private func write(_ path: String, _ text: String) throws {
+        func write(_ path: String, _ text: String) throws {
             try text.write(toFile: "\(root)/\(path)", atomically: false, encoding: .utf8)
         }
 
@@ -61,7 +61,7 @@ import Testing
         func disable() throws {
             let aviary = ProcessImage(words: ["aviary", "server", root + "/zoo.cfg"])
             try starts.disable(for: aviary) { unit in
-                UnitTakeover.text(aviary.words, variables: [], user: nil)
+                UnitTakeover.text(aviary.words)
             }
         }
 
@@ -98,6 +98,41 @@ import Testing
         #expect(host.booted == [.aviary] && !host.starts.changed.isEmpty)
         try host.starts.restore()
         #expect(host.booted == before && host.starts.changed.isEmpty)
+    }
+
+    @Test func `a job starts Aviary by a short line, in a file that cron reads`() throws {
+        let host = try Host(enabled: [])
+        let job = try String(contentsOfFile: host.root + "/etc/cron.d/1", encoding: .utf8)
+        try host.write("etc/debian_version", "12")
+        try host.write("etc/cron.d/0.disabled", job)
+        let secret = String(repeating: "x", count: 2000)
+        let aviary = ProcessImage(words: ["aviary"], environment: ["AVIARY_JVMFLAGS=-Da=\(secret)"])
+        try host.starts.disable(for: aviary) { _ in "" }
+        let script = host.root + "/var/lib/aviary/.starts/2181.sh"
+        let changed = try String(contentsOfFile: host.root + "/etc/cron.d/1", encoding: .utf8)
+        #expect(changed.contains("\n@reboot root /bin/sh \(script) # ") && host.booted == [.aviary])
+        #expect(try String(contentsOfFile: script, encoding: .utf8).contains(secret))
+        let attributes = try FileManager.default.attributesOfItem(atPath: script)
+        #expect(attributes[.posixPermissions] as? Int == 0o600)
+        try host.starts.restore()
+        #expect(!FileManager.default.fileExists(atPath: script))
+    }
+
+    @Test func `what only mentions ZooKeeper is named, and prevents nothing`() throws {
+        let host = try Host(enabled: ["zookeeper-server.service", "kafka.service"])
+        try host.write(
+            "etc/cron.d/q",
+            "* * * * * root /opt/q/bin/daemon start zookeeper\n* * * * * zookeeper /bin/true\n")
+        try host.write(
+            "etc/systemd/system/zookeeper-server.service", "ExecStart=/usr/local/bin/q start\n")
+        try host.write(
+            "etc/systemd/system/kafka.service", "After=zookeeper.service\nExecStart=/bin/kafka\n")
+        let survey = host.starts.survey()
+        let named = survey.notes.filter { $0.contains("mentions ZooKeeper") }
+        #expect(survey.problems.isEmpty && named.count == 2)
+        #expect(
+            named.first?.contains("(* * * * * root /opt/q/bin/daemon start zookeeper)") ?? false)
+        #expect(named.last?.hasSuffix("systemctl disable --now zookeeper-server.service") ?? false)
     }
 
     @Test func `the unit of the server is the only one that starts it`() throws {
@@ -140,7 +175,7 @@ import Testing
         for unit in host.units {
             try UnitTakeover(unit: unit, host: host.starts.host).prepare(
                 UnitTakeover.text(
-                    ["aviary", "server", host.root + "/zoo.cfg"], variables: [], user: nil))
+                    ["aviary", "server", host.root + "/zoo.cfg"]))
         }
         try host.starts.retire()
         #expect(host.booted == [.apache, .apache])

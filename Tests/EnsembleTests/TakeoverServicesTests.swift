@@ -12,23 +12,20 @@ import Testing
     @Test func `a unit keeps its name and starts aviary`() {
         let text = UnitTakeover.text(
             ["/usr/bin/aviary", "server", "/etc/zoo 50%.cfg"],
-            variables: ["SERVER_JVMFLAGS=-Djute.maxbuffer=1"], user: ("zookeeper", "daemon"))
+            settings: ["User=zookeeper"])
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
-        let start = lines.firstIndex(of: "ExecStart=") ?? 0
+        let starts = lines.filter { $0.hasPrefix("ExecStart=") }
         #expect(
-            lines[start + 1] == "ExecStart=\"/usr/bin/aviary\" \"server\" \"/etc/zoo 50%%.cfg\"")
-        #expect(lines.contains("User=zookeeper") && lines.contains("Group=daemon"))
-        #expect(lines.contains("Environment=\"SERVER_JVMFLAGS=-Djute.maxbuffer=1\""))
+            starts == [
+                "ExecStart=", "ExecStart=\"/usr/bin/aviary\" \"server\" \"/etc/zoo 50%%.cfg\"",
+            ])
+        #expect(lines.contains("User=zookeeper"))
         // The old program's own commands must not end the new one.
         #expect(lines.contains("ExecStop=") && lines.contains("PIDFile="))
     }
 
     @Test func `the way back for an unseen host also names Debian's package`() {
         let words = ServerReplacement(at: 2181, by: .apache)
-        #expect(
-            words.lines == [
-                "systemctl disable --now aviary-2181.service && systemctl enable --now zookeeper"
-            ])
         #expect(words.text.contains("type this instead: apt install zookeeperd\n"))
     }
 
@@ -36,21 +33,8 @@ import Testing
         #expect(ServerStarter.runs(7, "MainPID=7\nSourcePath=\n"))
         #expect(!ServerStarter.runs(7, "MainPID=8\nSourcePath=/etc/init.d/ssh\n"))
         #expect(ServerStarter.runs(7, "MainPID=0\nSourcePath=/etc/init.d/zookeeper\n"))
+        #expect(ServerStarter.runs(7, "MainPID=0\nSourcePath=/etc/rc.d/init.d/zookeeper\n"))
         #expect(!ServerStarter.runs(7, "MainPID=0\nSourcePath=\n"))
-    }
-
-    @Test func `settings of the command line stay`() {
-        let image = ProcessImage(
-            words: [
-                "java", "-Xmx1g", "-Dzookeeper.log.dir=/logs", "-Dzookeeper.skipACL=yes",
-                "-Djute.maxbuffer=5", "Main", "zoo.cfg",
-            ], environment: ["A=1", "JVMFLAGS=-Xmx2g -Djute.maxbuffer=5 -Dreadonlymode.enabled=1"])
-        #expect(
-            image.serverVariables == [
-                "SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes -Djute.maxbuffer=5 "
-                    + "-Dreadonlymode.enabled=1", "JVMFLAGS=",
-            ])
-        #expect(ProcessImage(words: ["java", "Main"]).serverVariables.isEmpty)
     }
 
     @Test func `a note about several servers is there once`() {
@@ -195,22 +179,44 @@ import Testing
                     {"HostConfig": {"PortBindings": {"2181/tcp": [{"HostPort": "2191"}]}},
                      "Config": {"ExposedPorts": {"2181/tcp": {}}}}
                     """))
-        #expect(ContainerTakeover.publishes(published, 2191))
-        #expect(!ContainerTakeover.publishes(published, 2181))
+        func publishes(_ container: JSONValue, _ port: Int) -> Bool {
+            ContainerTakeover.publishes(container, port, ["127.0.0.1"])
+        }
+        #expect(publishes(published, 2191) && !publishes(published, 2181))
         let own = published.setting("HostConfig", .object([]))
-        #expect(ContainerTakeover.publishes(own, 2181) && !ContainerTakeover.publishes(own, 2191))
+        #expect(publishes(own, 2181) && !publishes(own, 2191))
     }
 
-    @Test func `a container is found by its published port or its address`() throws {
-        let container = try #require(
+    @Test(
+        arguments: [
+            (2191, "127.0.0.1", "a"), (2181, "172.17.0.2", "a"), (2181, "127.0.0.1", nil),
+            (2181, "127.0.0.2", "b"), (2181, "127.0.0.3", "c"), (2182, "172.17.0.4", "d"),
+        ] as [(Int, String, String?)])
+    func `a container is found by its address, or by the one of its published port`(
+        port: Int, address: String, name: String?
+    ) throws {
+        let containers = try #require(
             JSONValue(
                 parsing: """
-                    {"Ports": [{"PrivatePort": 2181, "PublicPort": 2191}, {"PrivatePort": 2888}],
-                     "NetworkSettings": {"Networks": {"n": {"IPAddress": "172.17.0.2"}}}}
+                    [{"Id": "c", "Ports": [{"PrivatePort": 2181, "PublicPort": 2181, "IP": "127.0.0.3"},
+                                           {"PrivatePort": 2182, "PublicPort": 2182, "IP": "0.0.0.0"}]},
+                     {"Id": "b", "Ports": [{"PrivatePort": 2181, "PublicPort": 2181, "IP": "127.0.0.2"}]},
+                     {"Id": "a", "Ports": [{"PrivatePort": 2181, "PublicPort": 2191, "IP": "0.0.0.0"}],
+                      "NetworkSettings": {"Networks": {"n": {"IPAddress": "172.17.0.2"}}}},
+                     {"Id": "d", "Ports": [{"PrivatePort": 2182}],
+                      "NetworkSettings": {"Networks": {"n": {"IPAddress": "172.17.0.4"}}}}]
                     """))
-        #expect(ContainerTakeover.listens(container, 2191, ["127.0.0.1"]))
-        #expect(ContainerTakeover.listens(container, 2181, ["172.17.0.2"]))
-        #expect(!ContainerTakeover.listens(container, 2181, ["127.0.0.1"]))
+        let found = ContainerTakeover.listener(in: containers.elements, port, [address])
+        #expect(found?["Id"]?.string == name)
+    }
+
+    @Test func `a volume without a name keeps its data`() throws {
+        let host = JSONValue(parsing: #"{"Mounts": [{"Type": "volume", "Target": "/data"}]}"#)
+        let old = try #require(TakeoverServicesTests.old).setting("HostConfig", host)
+        let new = ContainerTakeover.description(old, .object([]), image: "aviary", isWayBack: false)
+        let mounts = new.body["HostConfig"]?["Mounts"]?.elements ?? []
+        #expect(mounts.map { $0["Source"]?.string } == ["v1"])
+        #expect(new.body["HostConfig"]?["Binds"] == .list([]))
     }
 
     @Test(arguments: [

@@ -27,7 +27,8 @@ func `a server is found by its command line`(line: String, file: String?) {
     /// A server of Apache ZooKeeper, or of Aviary after a takeover.
     private static func server(_ unit: String? = nil, _ words: String...) -> ReplacedServer {
         let image = ProcessImage(
-            words: words + ["server"], environment: ["SERVER_JVMFLAGS=-Djute.maxbuffer=4000000"],
+            words: words + ["server", "/my data/50%.cfg"],
+            environment: ["_JAVA_OPTIONS=-Djute.maxbuffer=4000000"],
             directory: "/my data", output: "/my data/out", user: 4711, group: 4712,
             openFilesMax: 70000)
         return ReplacedServer(
@@ -42,7 +43,7 @@ func `a server is found by its command line`(line: String, file: String?) {
         let process = Process()
         let pipe = Pipe()
         process.executableURL = URL(filePath: "/bin/sh")
-        let stubs = ["systemctl", "setsid", "install", "kill", "env"].map {
+        let stubs = ["systemctl", "setsid", "install", "kill", "env", "mkdir", "rm"].map {
             "\($0)() { printf '%s|' \($0) \"$@\"; }\n"
         }
         process.arguments = ["-c", stubs.joined() + "cd() { :; }\n" + line + "\nwait"]
@@ -56,49 +57,59 @@ func `a server is found by its command line`(line: String, file: String?) {
     }
 
     /// Lets a shell run the line that writes the unit, and returns the lines of the unit.
-    private func unit(_ line: String, name: String = "aviary-2181.service") throws -> [String] {
+    private func unit(_ line: String, name: String = "zookeeper.service") throws -> [String] {
         let path = NSTemporaryDirectory() + "unit-\(UInt64.random(in: 0 ... .max))"
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let target = ">/etc/systemd/system/\(name)"
-        #expect(line.hasSuffix(target))
-        _ = try ran(line.dropLast(target.count) + ">\(path)")
+        let target = ">'/etc/systemd/system/\(name).d/~aviary-takeover.conf'"
+        try #require(line.hasSuffix(target))
+        _ = try ran("aviary() { :; }\n" + line.dropLast(target.count) + ">\(path)")
         return try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n").map(
             String.init)
     }
 
-    @Test func `a systemd service takes the place of another one`() throws {
+    @Test func `the unit of the old server runs the new one`() throws {
         var old = ServerReplacementTests.server(
             "zookeeper.service", "java", "-Dzookeeper.skipACL=yes")
         old.hasSystemd = true
         old.formerUnits = ["zookeeper.service", "zk@old.service"]
-        old.remedies = ["systemctl disable zk@old.service"]
+        old.dependants = ["kafka.service"]
         let words = ServerReplacement(toAviary: old)
         #expect(words.typist == "root" && words.notes.isEmpty && words.lines.count == 5)
-        #expect(words.lines[0] == old.remedies[0])
         #expect(
-            try ran(words.lines[1]) == [
+            try ran(words.lines[0]) == [
                 "install", "-m", "755", "/home/a/aviary", "/usr/local/bin/aviary",
             ])
+        #expect(try unit(words.lines[1], name: "zk@old.service").last == "ConditionPathExists=!/")
         let unit = try unit(words.lines[2])
         #expect(unit.contains("User=4711") && unit.contains("Group=4712"))
         #expect(unit.contains("WorkingDirectory=-/my data") && unit.contains("LimitNOFILE=70000"))
         #expect(unit.contains("ExecStart=/usr/local/bin/aviary server \"/my data/50%%.cfg\""))
         #expect(
             unit.contains(
-                "Environment=\"SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes -Djute.maxbuffer=4000000\""))
-        #expect(unit.suffix(2) == ["[Install]", "WantedBy=multi-user.target"])
-        #expect(try ran(words.lines[3]) == ["systemctl", "disable", "--now", "zookeeper.service"])
-        #expect(try ran(words.lines[4]) == ["systemctl", "enable", "--now", "aviary-2181.service"])
-        // The unit knows the way back.
-        var new = ServerReplacementTests.server("aviary-2181.service", "aviary")
-        new.formerUnits = ServerUnit.formers(in: unit.joined(separator: "\n"))
-        let back = ServerReplacement(toApache: new).lines
+                "Environment=\"AVIARY_JVMFLAGS=-Dzookeeper.skipACL=yes -Djute.maxbuffer=4000000\""))
+        let stop = ["systemctl", "stop", "--job-mode=ignore-dependencies"]
+        #expect(try ran(words.lines[3]) == stop + ["zookeeper.service"])
         #expect(
-            try ran(back[0]) == ["systemctl", "disable", "--now", "aviary-2181.service"])
+            words.lines[4]
+                == "systemctl daemon-reload && systemctl start zookeeper.service kafka.service")
+        // An earlier release has written a unit of its own, which knows the way back.
+        var new = ServerReplacementTests.server("aviary-2181.service", "aviary")
+        new.formerUnits = ServerUnit.formers(in: "Conflicts=zookeeper.service zk@old.service\n")
+        let back = ServerReplacement(toApache: new).lines
+        #expect(try ran(back[0]) == stop + ["aviary-2181.service"])
         #expect(
             back.dropFirst() == [
-                "systemctl enable 'zk@old.service'", "systemctl enable --now zookeeper.service",
+                "systemctl disable aviary-2181.service", "systemctl enable 'zk@old.service'",
+                "systemctl enable --now zookeeper.service",
             ])
+    }
+
+    @Test func `a server without a unit gets one`() {
+        var old = ServerReplacementTests.server(nil, "java")
+        old.hasSystemd = true
+        let lines = ServerReplacement(toAviary: old).lines
+        #expect(lines[1].hasSuffix(" >/etc/systemd/system/aviary-2181.service"))
+        #expect(lines.last == "systemctl enable --now aviary-2181.service")
     }
 
     @Test func `the line that stops a service waits for its server`() throws {
@@ -121,7 +132,7 @@ func `a server is found by its command line`(line: String, file: String?) {
         #expect(words.lines[2].hasSuffix(target))
         #expect(
             try ran(String(words.lines[2].dropLast(target.count))) == [
-                "setsid", "env", "SERVER_JVMFLAGS=-Djute.maxbuffer=4000000", "setpriv",
+                "setsid", "env", "AVIARY_JVMFLAGS=-Djute.maxbuffer=4000000", "setpriv",
                 "--reuid=4711", "--regid=4712", "--clear-groups", "/usr/local/bin/aviary", "server",
                 "/my data/50%.cfg",
             ])
@@ -138,14 +149,10 @@ func `a server is found by its command line`(line: String, file: String?) {
         let words = ServerReplacement(at: 2181, by: .aviary)
         let unit = try unit("user=zk file=/zoo.cfg flags='-Da=1 -Db=2'\n" + words.lines[1])
         #expect(unit.contains("User=zk"))
-        #expect(unit.contains("Environment='SERVER_JVMFLAGS=-Da=1 -Db=2'"))
+        #expect(unit.contains("Environment='AVIARY_JVMFLAGS=-Da=1 -Db=2'"))
         #expect(unit.contains { $0.hasPrefix("ExecStart=") && $0.hasSuffix(" server /zoo.cfg") })
-        let back = ServerReplacement(at: 2181, by: .apache)
-        #expect(
-            back.text.hasSuffix(
-                "type as root:\n  systemctl disable --now aviary-2181.service && systemctl enable --now "
-                    + "zookeeper"))
-        #expect(
-            words.lines.last?.hasSuffix(" && systemctl enable --now aviary-2181.service") ?? false)
+        let back = try ran(ServerReplacement(at: 2181, by: .apache).lines[0])
+        #expect(back.first == "rm" && back.suffix(3) == ["systemctl", "start", "zookeeper"])
+        #expect(words.lines.last?.hasSuffix(" && systemctl start zookeeper") ?? false)
     }
 }

@@ -86,7 +86,7 @@ def test_processes_are_replaced_and_come_back_as_they_were(make_ensemble, launch
             variables = (proc / "environ").read_text().split("\0")
             # The second one was an option of the old server's command line.
             assert "MARK=kept" in variables and "-Dzookeeper.globalOutstandingLimit=901" in next(
-                each for each in variables if each.startswith("SERVER_JVMFLAGS=")).split("=", 1)[1].split()
+                each for each in variables if each.startswith("AVIARY_JVMFLAGS=")).split("=", 1)[1].split()
             assert "5000" in next(line for line in (proc / "limits").read_text().splitlines() if "open files" in line)
         replaced_by_a_newer_program(ensemble, launcher)
         # A launcher that is killed at any moment leaves no server down.
@@ -321,6 +321,15 @@ Restart=always
 [Install]
 WantedBy=multi-user.target
 """
+DEPENDANT = """[Unit]
+{relation}={unit}.service
+After={unit}.service
+[Service]
+ExecStart=/bin/sleep infinity
+Restart=always
+[Install]
+WantedBy=multi-user.target
+"""
 
 
 @pytest.fixture
@@ -401,7 +410,9 @@ def test_the_words_for_a_person_leave_a_service_and_lead_back(machine):
     machine(f"mkdir -p /srv/1/data && printf '{text}' >/srv/1/zoo.cfg && chown -R daemon:daemon /srv/1\n"
             f"cat >/etc/systemd/system/zookeeper.service <<'END'\n{UNIT.format(number=1, main=MAIN)}END\n"
             "echo '@reboot daemon /opt/zk/bin/zkServer.sh start /srv/1/zoo.cfg' >/etc/cron.d/zk\n"
-            "systemctl enable --now zookeeper")
+            f"cat >/etc/systemd/system/kafka.service <<'END'\n{DEPENDANT.format(relation='Requires', unit='zookeeper')}END\n"
+            f"cat >/etc/systemd/system/bound.service <<'END'\n{DEPENDANT.format(relation='BindsTo', unit='zookeeper')}END\n"
+            "systemctl enable --now zookeeper kafka bound")
 
     def serving_with(words):
         machine.until("echo srvr | /programs/nc localhost 2181 | grep Mode", 90)
@@ -412,14 +423,16 @@ def test_the_words_for_a_person_leave_a_service_and_lead_back(machine):
     for option, words in (("", "aviary server"), ("--back", MAIN)):
         said = machine(f"/programs/aviary takeover localhost:2181 {option} 2>&1 || [ $? = 64 ]")
         lines = re.findall("^  (.+)", said, re.MULTILINE)
-        assert len(lines) == (3 if option else 5) and "type as root" in said, said
+        assert len(lines) == (4 if option else 5) and "type as root" in said, said
+        kafka = machine("systemctl show --property=MainPID kafka")
         for line in lines:
             machine(line)
         serving_with(words)
+        assert machine("systemctl show --property=MainPID kafka") == kafka and machine("systemctl is-active kafka bound").split() == ["active"] * 2
         assert (machine("cat /etc/cron.d/zk") == before) == bool(option)
         machine.reboot()
         serving_with(words)
-        assert option or "-Djute.maxbuffer=3000000" in machine("tr '\\0' '\\n' </proc/$(systemctl show --property=MainPID --value aviary-2181)/environ")
+        assert option or "-Djute.maxbuffer=3000000" in machine("tr '\\0' '\\n' </proc/$(systemctl show --property=MainPID --value zookeeper)/environ")
 
 
 # What zkServer.sh of Apache ZooKeeper does: it starts the server in the background, unless the file names a running process.

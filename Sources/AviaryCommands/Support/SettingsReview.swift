@@ -38,7 +38,9 @@ struct SettingsReview {
                 others.append((server.id, place.port, ServerPlace(host: place.host, port: port)))
                 continue
             }
-            let found = ServerProgram.verdict(on: local.configuration, javaFlags: flags)
+            let found = local.inItsFolder {
+                ServerProgram.verdict(on: local.configuration, javaFlags: flags)
+            }
             add(found.refusal, found.notes, about: server.id)
         }
         ask(others)
@@ -73,14 +75,10 @@ struct SettingsReview {
     /// Apache ZooKeeper puts most keys of zoo.cfg there.
     static func verdict(on properties: JSONValue) -> (refusal: String?, notes: [String]) {
         let lines = properties.fields.compactMap { field -> String? in
-            let name = field.name
-            let isOfLog = ["log.", "root.logger", "console."].contains {
-                name.hasPrefix("zookeeper.\($0)")
-            }
-            guard let value = field.value.string, !isOfLog, !value.contains("\n"),
-                name.hasPrefix("zookeeper.") || name.hasPrefix("jute.")
+            guard let value = field.value.string, !value.contains("\n"),
+                !JavaOptions.isOfLog("-D\(field.name)"),
+                let key = JavaOptions.key(ofProperty: field.name)
             else { return nil }
-            let key = name.hasPrefix("zookeeper.") ? String(name.dropFirst(10)) : name
             return "\(key)=\(value.replacing("\\", with: "\\\\"))"
         }
         var environment = ServerEnvironment()

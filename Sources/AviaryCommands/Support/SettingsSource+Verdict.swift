@@ -1,4 +1,5 @@
 import AviaryServer
+import Configuration
 import ContainerImage
 import ServerHosts
 import Storage
@@ -24,8 +25,9 @@ extension SettingsSource {
             }
             guard let path = plan.startedConfiguration else { return SettingsVerdict() }
             for file in plan.files { files.add(file.text, at: file.path) }
+            let environment = ServerEnvironment { plan.variables[$0] ?? variables[$0] }
             let (refusal, notes) = ServerProgram.verdict(
-                on: path, in: files, javaFlags: plan.variables["JVMFLAGS"] ?? "")
+                on: path, in: files, javaFlags: JavaWords.variable(of: environment.javaFlags))
             return SettingsVerdict(refusal: refusal, notes: notes)
         }
     }

@@ -53,7 +53,7 @@ package struct LocalServer: Equatable, Sendable {
         for pid in LockHolders.processes {
             let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
             guard let named = configuration(in: words.map(String.init)),
-                let path = absolute(named, in: pid), clientPort(in: path) == port
+                let path = absolute(named, in: pid), clientPort(in: path, of: pid) == port
             else { continue }
             if isElsewhere(pid) { continue }
             var server = LocalServer(pid: pid, configuration: path)
@@ -75,14 +75,17 @@ package struct LocalServer: Equatable, Sendable {
         }
     }
 
-    /// The settings on its command line and in its environment, as the value of `JVMFLAGS`; nil if this
-    /// user may not see them.
+    /// The properties that it runs with, as the value of a variable; nil if this user may not see them.
     package var javaFlags: String? {
-        ProcessImage(of: pid).map { image in
-            let name = "SERVER_JVMFLAGS="
-            let found = image.serverVariables.first { $0.hasPrefix(name) }
-            return String(found?.dropFirst(name.count) ?? "")
-        }
+        ProcessImage(of: pid).map { JavaWords.variable(of: $0.serverOptions) }
+    }
+
+    /// Runs a check in the working directory of the server, where the relative paths of its zoo.cfg begin.
+    package func inItsFolder<Result>(_ check: () -> Result) -> Result {
+        guard let own = ProcessImage.target("/proc/self/cwd"), unsafe chdir("/proc/\(pid)/cwd") == 0
+        else { return check() }
+        defer { _ = unsafe chdir(own) }
+        return check()
     }
 
     /// Kills the servers that were started with a zoo.cfg below this folder, also if it is deleted.
@@ -112,7 +115,7 @@ package struct LocalServer: Equatable, Sendable {
         return words.contains(java) ? .apache : .aviary
     }
 
-    private static let java = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
+    static let java = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 
     /// Returns the path of the zoo.cfg in the command line of a server; nil for other programs.
     package static func configuration(in words: [String]) -> String? {
@@ -124,21 +127,42 @@ package struct LocalServer: Equatable, Sendable {
     }
 
     /// Returns the client port of the server that starts from this file.
-    private static func clientPort(in path: String) -> Int? {
-        let fileSystem = POSIXFileSystem()
-        func text(_ path: String) -> String? {
-            ((try? AtomicFile.read(path, in: fileSystem, sizeMax: 1 << 20)) ?? nil)
+    private static func clientPort(in path: String, of pid: Int32) -> Int? {
+        func text(_ name: String) -> String? {
+            guard let path = absolute(name, in: pid) else { return nil }
+            return ((try? AtomicFile.read(path, in: POSIXFileSystem())) ?? nil)
                 .map { FileText.decode($0) }
         }
         guard let file = text(path) else { return nil }
         let configuration = ServerConfiguration.parse(file, file: path).configuration
         if let port = configuration.clientPort { return Int(port) }
-        // After a change of the members, the port is in the server's line.
-        guard let dynamic = configuration.dynamicConfigFile, let members = text(dynamic),
-            let mark = text(configuration.dataDirectory + "/myid"),
-            let id = try? MyID.parse(mark, file: ""),
-            let membership = try? DynamicFile.parse(members, file: dynamic)
+        // The port is in the server's own line, in zoo.cfg or in the dynamic file.
+        var membership: Membership? = configuration.membership
+        if let dynamic = configuration.dynamicConfigFile {
+            membership = text(dynamic).flatMap { try? DynamicFile.parse($0, file: dynamic) }
+        }
+        guard let mark = text(configuration.dataDirectory + "/myid"),
+            let id = try? MyID.parse(mark, file: "")
         else { return nil }
-        return membership.member(id)?.client.map { Int($0.port) }
+        return membership?.member(id)?.client.map { Int($0.port) }
+    }
+
+    /// Returns the process of this machine that listens at a port; nil if this user sees none.
+    static func listener(at port: Int) -> RunningProcess? {
+        // The columns are: number, address:port, peer, state, and as the tenth the inode.
+        var sockets: [String] = []
+        for line in KernelFile.lines("/proc/net/tcp") + KernelFile.lines("/proc/net/tcp6") {
+            let columns = line.split(separator: " ")
+            guard columns.count > 9, columns[3] == "0A" else { continue }
+            if Int(columns[1].suffix(4), radix: 16) == port {
+                sockets.append("socket:[\(columns[9])]")
+            }
+        }
+        let owner = LockHolders.processes.first { pid in
+            ((try? POSIXFileSystem().list("/proc/\(pid)/fd")) ?? []).contains {
+                sockets.contains(ProcessImage.target("/proc/\(pid)/fd/\($0)") ?? "")
+            }
+        }
+        return owner.flatMap { RunningProcess(of: $0) }
     }
 }

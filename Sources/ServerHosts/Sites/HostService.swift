@@ -2,6 +2,7 @@
 // processes. It knows nothing of ensembles; only the launcher does.
 
 internal import AviaryJute
+internal import Configuration
 internal import ServerProbes
 internal import Specs
 internal import Storage
@@ -191,6 +192,7 @@ package struct HostService {
             if let reason = found.refusal {
                 throw EnsembleError(.wrong, "Aviary would not start from its settings: \(reason)")
             }
+            try server.checkOptions()
             notes = found.notes
         }
         if standing == .replaceable {
@@ -214,14 +216,15 @@ package struct HostService {
             return try server.containerSettings(image: image).map(verdict) ?? SettingsVerdict()
         }
         // The next server has settings of its own.
-        defer { for name in ["SERVER_JVMFLAGS", "JVMFLAGS"] { _ = unsafe unsetenv(name) } }
+        defer { for name in ServerEnvironment.optionNames { _ = unsafe unsetenv(name) } }
         // The settings of the old server's command line count, too.
         for variable in server.variables {
             let parts = variable.split(
                 separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             _ = unsafe setenv(String(parts[0]), String(parts[1]), 1)
         }
-        return verdict(.file(file))
+        guard let pid = server.pid else { return verdict(.file(file)) }
+        return LocalServer(pid: pid, configuration: file).inItsFolder { verdict(.file(file)) }
     }
 
     /// Answers the doctor's questions about this machine.

@@ -24,13 +24,13 @@ struct ContainerTakeover {
         guard let engine = EngineConnection() else { return nil }
         let addresses = FourLetterClient.names(of: place.host) ?? []
         let running = try engine.ask("GET", "/containers/json").elements
-        if let found = running.first(where: { listens($0, place.port, addresses) }) {
+        if let found = listener(in: running, place.port, addresses) {
             return ContainerTakeover(named: found, engine)
         }
         let all = try engine.ask("GET", "/containers/json?all=1").elements
         return all.compactMap { ContainerTakeover(named: $0, engine) }.first { container in
             guard container.isInterrupted, let shown = try? container.shown() else { return false }
-            return publishes(shown, place.port)
+            return publishes(shown, place.port, addresses)
         }
     }
 
@@ -43,23 +43,40 @@ struct ContainerTakeover {
     }
 
     /// Returns whether a stopped container would publish this port, or use it itself.
-    static func publishes(_ container: JSONValue, _ port: Int) -> Bool {
+    static func publishes(_ container: JSONValue, _ port: Int, _ addresses: [String]) -> Bool {
         let bindings = container["HostConfig"]?["PortBindings"]?.fields ?? []
         let published = bindings.flatMap { $0.value.elements }
         guard published.isEmpty else {
-            return published.contains { $0["HostPort"]?.string == String(port) }
+            return published.contains {
+                $0["HostPort"]?.string == String(port) && covers($0["HostIp"], addresses)
+            }
         }
         return container["Config"]?["ExposedPorts"]?["\(port)/tcp"] != nil
     }
 
-    /// Returns whether a container publishes this port, or has one of these addresses itself.
-    static func listens(_ container: JSONValue, _ port: Int, _ addresses: [String]) -> Bool {
-        let ports = container["Ports"]?.elements ?? []
-        if ports.contains(where: { $0["PublicPort"]?.integer == port }) { return true }
-        let networks = container["NetworkSettings"]?["Networks"]?.fields ?? []
-        let own = networks.compactMap { $0.value["IPAddress"]?.string }
-        return own.contains { !$0.isEmpty && addresses.contains($0) }
-            && ports.contains { $0["PrivatePort"]?.integer == port }
+    /// Returns the container that has one of these addresses itself, or else the one that publishes the
+    /// port there.
+    static func listener(in containers: [JSONValue], _ port: Int, _ addresses: [String])
+        -> JSONValue?
+    {
+        func ports(_ container: JSONValue) -> [JSONValue] { container["Ports"]?.elements ?? [] }
+        let owner = containers.first { container in
+            let networks = container["NetworkSettings"]?["Networks"]?.fields ?? []
+            let own = networks.compactMap { $0.value["IPAddress"]?.string }
+            return own.contains { !$0.isEmpty && addresses.contains($0) }
+                && ports(container).contains { $0["PrivatePort"]?.integer == port }
+        }
+        return owner
+            ?? containers.first { container in
+                ports(container).contains {
+                    $0["PublicPort"]?.integer == port && covers($0["IP"], addresses)
+                }
+            }
+    }
+
+    /// Returns whether a port that is published at this address can be reached at one of the others.
+    private static func covers(_ published: JSONValue?, _ addresses: [String]) -> Bool {
+        (["", "0.0.0.0", "::"] + addresses).contains(published?.string ?? "")
     }
 
     /// The way in which it is replaced, for people.
@@ -81,10 +98,28 @@ struct ContainerTakeover {
         if product == .apache, !isTakenOver, !isOurs { return .done }
         if product == .aviary, isOurs, !isTakenOver { return .done }
         let target = try target(old, product, image)
+        try checkUpdate(old)
         guard product == .aviary, isTakenOver else { return .replaceable }
         let wanted = try engine.ask("GET", "/images/\(target)/json")["Id"]?.string
         let present = old["Image"]?.string ?? ""
         return wanted == present ? .done : .outdated("image \(present.prefix(19))")
+    }
+
+    /// Returns the restart policy of a container; nil if the engine never starts it again.
+    static func restartPolicy(of container: JSONValue) -> JSONValue? {
+        let policy = container["HostConfig"]?["RestartPolicy"]
+        return ["", "no"].contains(policy?["Name"]?.string ?? "") ? nil : policy
+    }
+
+    /// Throws if the engine cannot change the restart policy; it tries with the policy that is set.
+    private func checkUpdate(_ old: JSONValue) throws(EnsembleError) {
+        guard let policy = ContainerTakeover.restartPolicy(of: old) else { return }
+        do { try setRestartPolicy(policy, of: isInterrupted ? aside : name) } catch {
+            throw EnsembleError(
+                "the restart policy of the container \(name) cannot be changed, as with Podman 4, so "
+                    + "the old server could start beside the new one: \(error). Use --switch COMMAND"
+            )
+        }
     }
 
     /// Returns the settings of the container that would replace this one by one of Aviary.
@@ -198,7 +233,9 @@ struct ContainerTakeover {
                     .object([container, JSONValue.Field("EndpointConfig", endpoint)]))
             }
             // After a restart of the engine, the old one must not use the data, too.
-            try setRestartPolicy(.object([JSONValue.Field("Name", .string("no"))]), of: aside)
+            if ContainerTakeover.restartPolicy(of: old) != nil {
+                try setRestartPolicy(.object([JSONValue.Field("Name", .string("no"))]), of: aside)
+            }
             try engine.ask("POST", "/containers/\(name)/start")
             try awaitAnswer(place)
         } catch {
@@ -278,7 +315,7 @@ struct ContainerTakeover {
         if !isWayBack { labels.append(JSONValue.Field(label, former ?? .string(""))) }
         config = config.setting("Labels", .object(labels)).setting("Image", .string(image))
         config = config.setting("Volumes", nil)
-        let host = old["HostConfig"] ?? .object([])
+        let host = withSources(old["HostConfig"] ?? .object([]), old)
         let mode = host["NetworkMode"]?.string ?? "default"
         let isGenerated = old["Id"]?.string?.hasPrefix(config["Hostname"]?.string ?? "-") ?? false
         let shares = mode == "host" || mode.hasPrefix("container:")
@@ -315,6 +352,18 @@ struct ContainerTakeover {
             }
             return (network.name, .object(kept + [JSONValue.Field("Aliases", .list(aliases))]))
         }
+    }
+
+    /// Names the old volume in each mount without a source, for which the engine would make a new one.
+    private static func withSources(_ host: JSONValue, _ old: JSONValue) -> JSONValue {
+        guard let mounts = host["Mounts"]?.elements, !mounts.isEmpty else { return host }
+        let named = mounts.map { mount -> JSONValue in
+            guard mount["Type"]?.string == "volume", (mount["Source"]?.string ?? "").isEmpty
+            else { return mount }
+            let used = old["Mounts"]?.elements.first { $0["Destination"] == mount["Target"] }
+            return mount.setting("Source", used?["Name"])
+        }
+        return host.setting("Mounts", .list(named))
     }
 
     /// The mounts by path, with the volumes that the engine has made for the old container.

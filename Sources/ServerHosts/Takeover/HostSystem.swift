@@ -1,6 +1,7 @@
 // The part of a host that starts servers: the system's files and programs such as systemctl. Tests make
 // one of their own.
 
+internal import Specs
 internal import Storage
 
 #if canImport(Darwin)
@@ -32,6 +33,18 @@ struct HostSystem {
     /// The folder with what takeovers remember about this host.
     var records: String { root.isEmpty ? TakeoverRecord.folder : root + "/replaced" }
 
+    /// The folder with the scripts that start servers at each boot.
+    ///
+    /// The users of root's crontabs must reach it.
+    var startScripts: String {
+        isRoot ? root + SSHSettings().directory + "/.starts" : records
+    }
+
+    /// Whether a path is that of a script of a classic init, in Debian's folder or in that of RHEL.
+    static func isInitScript(_ path: some StringProtocol) -> Bool {
+        path.hasPrefix("/etc/init.d/") || path.hasPrefix("/etc/rc.d/init.d/")
+    }
+
     /// Returns what systemd knows about a unit.
     func state(of unit: String) -> UnitState {
         let names = "--property=" + UnitState.names.joined(separator: ",")
@@ -43,8 +56,15 @@ struct HostSystem {
 struct UnitState: Equatable {
     fileprivate static let names = [
         "UnitFileState", "WantedBy", "RequiredBy", "TriggeredBy", "ActiveState", "SubState",
-        "MainPID",
+        "MainPID", "Id", "BoundBy", "ConsistsOf", "RequisiteOf",
     ]
+
+    /// Its own name, if an alias was asked for; nil without an answer.
+    let id: String?
+    /// Whether it has started and not stopped.
+    let isActive: Bool
+    /// The units that systemd stops together with this one.
+    let dependants: [String]
 
     /// Whether it starts at each boot, or with another unit.
     let isEnabled: Bool
@@ -65,6 +85,10 @@ struct UnitState: Equatable {
             values["UnitFileState"]?.hasPrefix("enabled") ?? false
             || ["WantedBy", "RequiredBy"].contains { !(values[$0] ?? "").isEmpty }
         triggers = (values["TriggeredBy"] ?? "").split(separator: " ").map(String.init)
+        id = values["Id"].map(String.init)
+        isActive = ["active", "reloading"].contains(values["ActiveState"])
+        let relations: [Substring] = ["RequiredBy", "BoundBy", "ConsistsOf", "RequisiteOf"]
+        dependants = relations.flatMap { (values[$0] ?? "").split(separator: " ") }.map(String.init)
         let isRunning =
             ["active", "activating", "reloading"].contains(values["ActiveState"])
             && values["SubState"] != "exited"

@@ -39,7 +39,14 @@ enum JobFile: Equatable {
         } else if root.isEmpty, let entry = unsafe getpwuid(getuid()) {
             users = [unsafe String(cString: entry.pointee.pw_name)]
         }
-        let files = ["/etc/crontab"] + names("/etc/cron.d").map { "/etc/cron.d/\($0)" }
+        let isDebian = (try? fileSystem.exists(root + "/etc/debian_version")) ?? false
+        // An earlier release has also changed files that cron skips.
+        let jobs = names("/etc/cron.d").filter { name in
+            isRead(name, byDebian: isDebian)
+                || KernelFile.text("\(root)/etc/cron.d/\(name)")?.contains("# aviary takeover ")
+                    ?? false
+        }
+        let files = ["/etc/crontab"] + jobs.map { "/etc/cron.d/\($0)" }
         var scripts: [String] = []
         for path in ["/etc/rc.local", "/etc/rc.d/rc.local"] {
             // One of them can be a link to the other one.
@@ -51,6 +58,14 @@ enum JobFile: Equatable {
             if let found = real(root + path) { all.append(.file(found, .systemCrontab)) }
         }
         return all + scripts.map { JobFile.file($0, .script) }
+    }
+
+    /// Whether cron reads a file of this name in /etc/cron.d: Debian's cron, or cronie.
+    static func isRead(_ name: String, byDebian isDebian: Bool) -> Bool {
+        guard isDebian else {
+            return !["~", ".rpmsave", ".rpmorig", ".rpmnew"].contains { name.hasSuffix($0) }
+        }
+        return name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0)) }
     }
 
     /// Returns the path without symbolic links; nil if there is no such file.

@@ -92,6 +92,18 @@ struct JobTable: Equatable {
         }
     }
 
+    /// Returns the other lines that mention ZooKeeper.
+    func mentions(_ command: StartCommand) -> [Job] {
+        lines.indices.compactMap { index in
+            guard let (user, text) = entry(lines[index]), StartCommand.onlyMentions(text),
+                !text.contains("# replaced by Aviary: "),
+                !text.contains("# aviary takeover "),
+                verdict(command, on: text, of: user, before: index) == .other
+            else { return nil }
+            return Job(number: index + 1, line: lines[index], user: user, verdict: .other)
+        }
+    }
+
     /// Returns the numbers of the lines that an operator has put out of use for this server.
     func withdrawn(_ command: StartCommand) -> [Int] {
         lines.indices.filter { index in
@@ -117,11 +129,13 @@ struct JobTable: Equatable {
     /// Returns the table with the jobs that certainly start the server out of use.
     ///
     /// `start` returns the command that starts Aviary, for the user of a line. It runs at each boot.
-    func disabled(_ command: StartCommand, start: (String?) -> String?) -> JobTable {
+    func disabled(
+        _ command: StartCommand, start: (String?) throws -> String?
+    ) rethrows -> JobTable {
         var table = restored()
         let jobs = table.jobs(command).filter { $0.verdict == .starts }
         for job in jobs { table.lines[job.number - 1] = mark + job.line }
-        guard let first = jobs.first, let command = start(first.user) else { return table }
+        guard let first = jobs.first, let command = try start(first.user) else { return table }
         // Cron takes a percent sign as the end of a line.
         let escaped = command.replacing("%", with: "\\%")
         let line =

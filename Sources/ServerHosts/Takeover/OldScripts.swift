@@ -84,6 +84,25 @@ struct OldScripts {
         return found.map { "\($0) may start the old server again.\n" + OldStarts.question($1) }
     }
 
+    /// The scripts whose names or commands mention ZooKeeper, and that aviary cannot judge.
+    var mentions: [(name: String, remedy: String)] {
+        func isMention(_ path: String) -> Bool {
+            let lines = KernelFile.lines(host.root + path).filter { !$0.hasPrefix("#") }
+            return StartCommand.onlyMentions(path + lines.joined(separator: "\n"))
+        }
+        let links = host.hasSystemd ? [] : (2...5).flatMap { names("/etc/rc\($0).d") }
+        let atBoot = names("/etc/init.d").filter { name in
+            links.contains { $0.hasPrefix("S") && $0.dropFirst(3) == name }
+                && isMention("/etc/init.d/\(name)")
+        }
+        let regular = OldScripts.periods.flatMap { folder in names(folder).map { "\(folder)/\($0)" }
+        }
+        return atBoot.map { (name: "/etc/init.d/\($0)", remedy: OldScripts.tool($0, "disable")) }
+            + regular.filter(isMention).map {
+                (name: $0, remedy: "chmod -x \(ShellWord.quoted($0))")
+            }
+    }
+
     /// Returns the name that monit has for the process in its file.
     private static func watched(in lines: [Substring]) -> String {
         let words = lines.lazy.map { $0.split(separator: " ") }

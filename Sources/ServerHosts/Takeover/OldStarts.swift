@@ -36,6 +36,8 @@ struct OldStarts {
         var isBlocked = false
         /// Whether something starts Aviary at each boot from then on.
         var hasSuccessor = false
+        /// Whether the notes name jobs that may start the server.
+        var hasMentions = false
     }
 
     private var command: StartCommand {
@@ -43,7 +45,7 @@ struct OldStarts {
             isItsFile: { OldStarts.isSame($0, configuration) },
             script: { path in
                 // A unit stands for each of these scripts.
-                let isUnit = path.hasPrefix("/etc/init.d/") && host.hasSystemd
+                let isUnit = HostSystem.isInitScript(path) && host.hasSystemd
                 return isUnit ? nil : OldStarts.script(path)
             },
             home: { unsafe getpwnam($0).map { unsafe String(cString: $0.pointee.pw_dir) } })
@@ -116,19 +118,37 @@ struct OldStarts {
         let units = units
         let scripts = scripts
         survey.hasSuccessor = survey.hasSuccessor || units.successor != nil || unit != nil
-        survey.notes += units.notes + scripts.notes
+        let mentions = mentions(units)
+        survey.hasMentions = !mentions.isEmpty
+        survey.notes += units.notes + scripts.notes + mentions
         survey.problems += units.problems + scripts.problems
         return survey
     }
 
-    /// The commands with which an operator puts jobs, scripts and units out of use.
+    /// Returns notes about the jobs, scripts and units that mention ZooKeeper and cannot be judged.
+    private func mentions(_ units: OldUnits) -> [String] {
+        let jobs = tables.flatMap { file, table in
+            table.mentions(command).map { job -> (name: String, remedy: String) in
+                let line = job.line.drop { $0.isWhitespace }.prefix(200)
+                return (
+                    "line \(job.number) of \(file.title) (\(line))",
+                    file.remedy(line: job.number, byRoot: isTypedByRoot)
+                )
+            }
+        }
+        return (jobs + scripts.mentions + units.mentions).map {
+            "\($0.name) mentions ZooKeeper, and aviary cannot tell what it starts. If it can start "
+                + "the old server, type first on that host: \($0.remedy)"
+        }
+    }
+
+    /// The commands with which an operator puts jobs and scripts out of use.
     var remedies: [String] {
         let lines = tables.flatMap { file, table in
             table.jobs(command).filter { $0.verdict == .starts }
                 .map { file.remedy(line: $0.number, byRoot: isTypedByRoot) }
         }
         return lines + scripts.remedies
-            + enabledUnits.map { "systemctl disable \(ShellWord.quoted($0))" }
     }
 
     /// What a person must judge who replaces the server by hand, with the command for each.
@@ -139,7 +159,8 @@ struct OldStarts {
                     + file.remedy(line: job.number, byRoot: isTypedByRoot)
             }
         }
-        return jobs + units.doubts + loops().map(\.doubt)
+        let units = units
+        return jobs + units.doubts + loops().map(\.doubt) + mentions(units)
     }
 
     /// The scripts that run now and can start the server, such as a loop that asks for its status.
@@ -170,12 +191,8 @@ struct OldStarts {
     /// The other units that certainly start the server.
     var certainUnits: [String] { units.certain }
 
-    /// Those of them that do it at the next boot.
-    var enabledUnits: [String] {
-        certainUnits.filter {
-            host.run(["systemctl", "is-enabled", "--quiet", $0], 5).code == 0
-        }
-    }
+    /// Those of them that do it at the next boot, or with another unit.
+    var enabledUnits: [String] { certainUnits.filter { host.state(of: $0).isEnabled } }
 
     /// The end of a message about something that aviary cannot judge.
     static func question(_ remedy: String) -> String {
@@ -187,7 +204,7 @@ struct OldStarts {
     /// `aviary` is the new server, and `dropIn` the text that lets a unit run it. A job starts it at
     /// each boot if no unit does. What starts Aviary comes last: after a reboot at any moment, or an
     /// error, servers of one product start.
-    func disable(for aviary: ProcessImage?, dropIn: (UnitTakeover) -> String) throws {
+    func disable(for aviary: ProcessImage?, dropIn: (UnitTakeover) throws -> String) throws {
         try alone {
             let units = units
             try units.silence(configuration)
@@ -195,10 +212,9 @@ struct OldStarts {
             var isStarted = unit != nil || units.successor != nil
             var last: (file: JobFile, table: JobTable)?
             for (file, table) in writableTables {
-                let new = table.disabled(command) { user in
-                    guard !isStarted else { return nil }
-                    let log = TakeoverRecord.path(port) + ".log"
-                    let line = aviary?.line(of: user ?? file.user, logging: log)
+                let new = try table.disabled(command) { user in
+                    guard !isStarted, let aviary else { return nil }
+                    let line = try script(starting: aviary, by: user ?? file.user)
                     isStarted = line != nil
                     return line
                 }
@@ -210,6 +226,34 @@ struct OldStarts {
             if let last { try last.file.write(last.table) }
             try units.succeed(dropIn)
         }
+    }
+
+    private var startScript: String { "\(host.startScripts)/\(port).sh" }
+
+    /// Writes the script with which a job of this user starts Aviary, and returns the command of the job;
+    /// nil if the user may not start it.
+    ///
+    /// Every user can read /etc/cron.d, and cron ignores a file that has a line of 1000 characters.
+    private func script(starting aviary: ProcessImage, by user: String) throws -> String? {
+        guard var text = aviary.line(of: user, logging: TakeoverRecord.path(port) + ".log"),
+            let entry = unsafe getpwnam(user)
+        else { return nil }
+        let runner = unsafe entry.pointee.pw_uid
+        // Root does not write where the user of the server can put a link.
+        if runner == aviary.user, let file = aviary.pidFile(configuration) {
+            text += "\n[ ! -f \(ShellWord.quoted(file)) ] || echo $! >\(ShellWord.quoted(file))"
+        }
+        try PrivateFile.write(text + "\n", to: startScript, for: getuid() == 0 ? runner : getuid())
+        // The mask of root can close new folders to the user of the job.
+        if host.isRoot {
+            for folder in [host.startScripts, host.startScripts + "/.."] {
+                var status = stat()
+                if unsafe stat(folder, &status) == 0 {
+                    _ = unsafe chmod(folder, status.st_mode | 0o11)
+                }
+            }
+        }
+        return "/bin/sh \(ShellWord.quoted(startScript))"
     }
 
     /// What a takeover has put out of use, for people.
@@ -227,10 +271,16 @@ struct OldStarts {
     func retire() throws { try alone { try retireAll() } }
 
     private func retireAll() throws {
-        for other in replacedUnits where other.startsAviary { try other.silence(configuration) }
+        for other in replacedUnits {
+            if other.startsAviary { try other.silence(configuration) }
+            // An earlier release has taken an alias for another unit. Its drop-in would keep the old
+            // server from starting.
+            if unit != nil, host.state(of: other.unit).id == unit { try other.withdraw() }
+        }
         for (file, table) in writableTables where table.startsAviary {
             try file.write(table.retired())
         }
+        try? POSIXFileSystem().remove(startScript)
     }
 
     /// Brings back what was put out of use.

@@ -24,6 +24,9 @@ struct OldUnits {
     /// Those that can start some server of Apache ZooKeeper.
     private var unclear: [(name: String, state: UnitState)] = []
 
+    /// Those that mention ZooKeeper, and whose commands aviary cannot judge.
+    private(set) var mentions: [(name: String, remedy: String)] = []
+
     /// Finds them; `unit` is the one that runs the server.
     init(_ command: StartCommand, except unit: String?, on host: HostSystem) {
         self.host = host
@@ -32,12 +35,17 @@ struct OldUnits {
         // The script of the last one is a file with jobs, of which only some start the server.
         for name in files.services where name != unit && name != "rc-local.service" {
             guard let text = files.text(of: name) else { continue }
-            switch OldUnits.verdict(on: text, command, script: OldStarts.script) {
-            case .starts: certain.append(name)
-            case .unclear:
-                let state = host.state(of: name)
-                if OldUnits.isSuspect(state) { unclear.append((name, state)) }
-            case .other: continue
+            let verdict = OldUnits.verdict(on: text, command, script: OldStarts.script)
+            guard verdict != .other || OldUnits.isMention(name, text) else { continue }
+            let state = host.state(of: name)
+            // An alias is another name of a unit, and its drop-ins count for that unit too.
+            guard (state.id ?? name) == name else { continue }
+            if verdict == .starts {
+                certain.append(name)
+            } else if OldUnits.isSuspect(state), verdict == .unclear {
+                unclear.append((name, state))
+            } else if OldUnits.isSuspect(state) {
+                mentions.append(("the systemd unit \(name)", OldUnits.remedy(name, state)))
             }
         }
         guard !certain.isEmpty else { return }
@@ -49,6 +57,14 @@ struct OldUnits {
             let state = host.state(of: $0)
             return state.isEnabled && state.triggers.isEmpty
         }
+    }
+
+    /// Whether the name or the command of a unit mentions ZooKeeper, but no program that aviary knows.
+    ///
+    /// Other lines do not count: the units of applications name the server's unit in `After=`.
+    static func isMention(_ name: String, _ text: String) -> Bool {
+        let starts = text.split(separator: "\n").filter { $0.hasPrefix("ExecStart=") }
+        return StartCommand.onlyMentions(name + starts.joined())
     }
 
     /// Judges the text of a unit with its drop-ins.
@@ -72,7 +88,7 @@ struct OldUnits {
             let program = String(start.prefix { !$0.isWhitespace })
             if !StartCommand.names(program), let text = script(program), command.canStart(text) {
                 // Other scripts can have more to do.
-                let isOwn = program.hasPrefix("/etc/init.d/") && command.isStarted(by: text)
+                let isOwn = HostSystem.isInitScript(program) && command.isStarted(by: text)
                 return isOwn ? .starts : .unclear
             }
             if found == .unclear { return found }
@@ -134,10 +150,10 @@ struct OldUnits {
     }
 
     /// Lets the successor start Aviary; `dropIn` returns the text for that.
-    func succeed(_ dropIn: (UnitTakeover) -> String) throws {
+    func succeed(_ dropIn: (UnitTakeover) throws -> String) throws {
         guard host.isRoot, let successor else { return }
         let unit = UnitTakeover(unit: successor, host: host)
-        try unit.prepare(dropIn(unit))
+        try unit.prepare(try dropIn(unit))
     }
 
     /// Returns the units that have started the server with this zoo.cfg before a takeover.

@@ -1,6 +1,7 @@
 // How a process was started, as Linux shows it in /proc. With this, the same program can be started
 // again.
 
+internal import Configuration
 internal import ServerProbes
 internal import Specs
 internal import Storage
@@ -101,43 +102,6 @@ struct ProcessImage: Equatable {
         )
     }
 
-    /// The settings for Apache ZooKeeper on the command line of its JVM.
-    ///
-    /// Aviary reads them from `SERVER_JVMFLAGS`. Those about log files have no meaning for it.
-    var serverOptions: [String] {
-        let others = ["-Dzookeeper.log.", "-Dzookeeper.root.logger", "-Dzookeeper.console."]
-        let ours = ["-Dzookeeper.", "-Djute.", "-Djava.security.auth.login.config="]
-        return words.filter { word in
-            ours.contains { word.hasPrefix($0) } && !others.contains { word.hasPrefix($0) }
-                && !word.contains { $0.isWhitespace }
-        }
-    }
-
-    /// The variables of this process that a server of Aviary needs to have the same settings.
-    var serverVariables: [String] {
-        var flags = serverOptions
-        for name in ["SERVER_JVMFLAGS=", "JVMFLAGS="] {
-            guard let known = environment.first(where: { $0.hasPrefix(name) }) else { continue }
-            for word in known.dropFirst(name.count).split(whereSeparator: \.isWhitespace)
-            where word.hasPrefix("-D") && !flags.contains(String(word)) {
-                flags.append(String(word))
-            }
-        }
-        guard !flags.isEmpty else { return [] }
-        return ["SERVER_JVMFLAGS=" + flags.joined(separator: " "), "JVMFLAGS="]
-    }
-
-    /// Returns the server of Aviary that takes the place of this server.
-    func successor(_ program: String, _ configuration: String) -> ProcessImage {
-        var new = self
-        new.words = [program, "server", configuration]
-        new.environment.removeAll {
-            $0.hasPrefix("JVMFLAGS=") || $0.hasPrefix("SERVER_JVMFLAGS=")
-        }
-        new.environment += serverVariables
-        return new
-    }
-
     /// Starts the program in a session of its own; returns its process id.
     func start(logging log: String) -> pid_t? {
         let file = output ?? log
@@ -161,7 +125,8 @@ struct ProcessImage: Equatable {
         let runner = unsafe entry.pointee.pw_uid
         guard runner == user || runner == 0 else { return nil }
         var command = ["exec", "env"]
-        command += environment.filter { $0.hasPrefix("SERVER_JVMFLAGS=") || $0 == "JVMFLAGS=" }
+        let kept = ServerEnvironment.keptName + "="
+        command += environment.filter { $0.hasPrefix(kept) && $0 != kept }
         if runner != user { command += setpriv }
         let limit = openFilesMax.map { "ulimit -n \($0) 2>/dev/null; " } ?? ""
         let quoted = (command + words).map { ShellWord.quoted($0) }.joined(separator: " ")

@@ -1,7 +1,5 @@
 // Replaces a server that no supervisor has started: a process takes the place of another one.
 
-internal import AviaryJute
-internal import Configuration
 internal import ServerProbes
 internal import Specs
 internal import Storage
@@ -40,9 +38,7 @@ extension ReplaceableServer {
         try program.install()
         let new = old.successor(program.path, configuration)
         do {
-            try starts?.disable(for: new) { unit in
-                unit.text(new.words, variables: old.serverVariables, of: old)
-            }
+            try starts?.disable(for: new) { try $0.text(new.words, like: old) }
             try exchange(old, for: new) { if isUpgrade { program.putBack() } }
         } catch { throw isUpgrade ? error : restoringStarts(after: error) }
         program.removeOthers()
@@ -72,8 +68,8 @@ extension ReplaceableServer {
             "the new server ended at once. Its output is in \(new.output ?? log)"
         prepare()
         guard let old, let again = old.start(logging: log) else { throw EnsembleError(reason) }
-        note(again)
         let end = isUp(again) ? "The old server was started again" : "The old server ended, too"
+        note(again)
         throw EnsembleError("\(reason). \(end)")
     }
 
@@ -89,13 +85,21 @@ extension ReplaceableServer {
 
     /// Writes the process id where Apache's scripts look for it.
     func note(_ new: pid_t) {
-        let fileSystem = POSIXFileSystem()
-        guard let configuration,
-            let bytes = (try? AtomicFile.read(configuration, in: fileSystem)) ?? nil
+        guard let configuration, let image = ProcessImage(of: new),
+            let path = image.pidFile(configuration)
         else { return }
-        let settings = ServerConfiguration.parse(FileText.decode(bytes), file: configuration)
-        let path = settings.configuration.dataDirectory + "/zookeeper_server.pid"
-        guard (try? fileSystem.exists(path)) ?? false else { return }
-        try? fileSystem.open(path, .replace).write(Array("\(new)\n".utf8).rawSpan, at: 0)
+        // The user of the server chooses this path, so root writes only a file of that user, or one that
+        // names the old server.
+        let descriptor = unsafe open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        defer { _ = Platform.close(descriptor) }
+        var file = stat()
+        guard unsafe fstat(descriptor, &file) == 0, file.st_mode & S_IFMT == S_IFREG else { return }
+        let named = KernelFile.lines(path).first.flatMap { Int32($0) }
+        guard file.st_uid == image.user || (named != nil && named == pid),
+            ftruncate(descriptor, 0) == 0
+        else { return }
+        let number = Array("\(new)\n".utf8)
+        _ = unsafe pwrite(descriptor, number, number.count, 0)
     }
 }

@@ -45,17 +45,19 @@ extension ReplaceableServer {
         }
         let file = ShellWord.quoted(configuration)
         let advice =
-            "no systemd unit and no crontab starts it after a reboot. If a script does, let "
+            (survey.hasMentions ? "unless one of these does, " : "")
+            + "no systemd unit and no crontab starts it after a reboot. If a script does, let "
+        let dependants = starts.unit.map { DependentUnits(unit: $0).notes } ?? []
         guard wanted == .aviary else {
             let changed =
                 starts.changed.map { "\($0) starts Apache ZooKeeper again, as before" }
                 + starts.withdrawals.map {
                     "to undo what was typed for the takeover, type on that host: \($0)"
                 }
-            guard changed.isEmpty, starts.unit == nil else { return changed }
+            guard changed.isEmpty, starts.unit == nil else { return dependants + changed }
             return [advice + "that start from now on: zkServer.sh start \(file)"]
         }
-        guard !survey.hasSuccessor else { return survey.notes }
+        guard !survey.hasSuccessor else { return dependants + survey.notes }
         let program = try InstalledProgram().path
         // The server must not hold up the script, and keeps its user, its options and its log.
         let server = starts.server?.successor(program, configuration)

@@ -5,7 +5,21 @@ internal import Specs
 
 extension ReplaceableServer {
     /// Ends the server of a unit, and starts one of the other product in it.
+    ///
+    /// The units that depend on it run afterwards as they did before, also after an error.
     func replace(_ takeover: UnitTakeover, by product: ServerProduct) throws {
+        let dependants = takeover.dependants
+        try dependants.remember()
+        do { try exchange(in: takeover, for: product) } catch {
+            do { try dependants.restart() } catch let other {
+                throw EnsembleError("\(error). \(other)")
+            }
+            throw error
+        }
+        try dependants.restart()
+    }
+
+    private func exchange(in takeover: UnitTakeover, for product: ServerProduct) throws {
         guard product == .aviary else {
             try starts?.retire()
             try takeover.restore(ending: pid)
@@ -14,7 +28,7 @@ extension ReplaceableServer {
             try starts?.restore()
             return
         }
-        guard let configuration, let pid else {
+        guard let configuration, let pid, let old = ProcessImage(of: pid) else {
             throw EnsembleError(
                 "it does not run. Start it first: systemctl start \(takeover.unit)")
         }
@@ -25,11 +39,9 @@ extension ReplaceableServer {
         let program = try InstalledProgram()
         try program.install()
         let words = [program.path, "server", configuration]
-        let old = ProcessImage(of: pid)
-        let variables = self.variables
         do {
-            try starts?.disable(for: nil) { $0.text(words, variables: variables, of: old) }
-            let text = takeover.text(words, variables: variables, of: old)
+            try starts?.disable(for: nil) { try $0.text(words, like: old) }
+            let text = try takeover.text(words, like: old)
             try takeover.start(text, after: former, ending: pid)
         } catch {
             guard former != nil else { throw takingBack(takeover, after: error) }

@@ -69,6 +69,11 @@ struct ReplaceableServer {
             configuration = record.configuration
             pid = nil
             way = record.unit.map { .unit(UnitTakeover(unit: $0)) } ?? .process
+        } else if let other = LocalServer.listener(at: port) {
+            throw EnsembleError(
+                "\(other.title) listens at its port. That command does not end with QuorumPeerMain "
+                    + "and a zoo.cfg with this port, so aviary does not know its settings. Replace "
+                    + "this server with --switch COMMAND")
         } else {
             throw EnsembleError(
                 "no process and no container with this client port was found on its host. "
@@ -97,6 +102,46 @@ struct ReplaceableServer {
 
     /// The variables with the settings of its command line.
     var variables: [String] { pid.flatMap { ProcessImage(of: $0) }?.serverVariables ?? [] }
+
+    /// Throws if a server of Aviary in its place would not have the same settings.
+    func checkOptions() throws(EnsembleError) {
+        guard let configuration, let old = pid.flatMap({ ProcessImage(of: $0) }) else { return }
+        if let reason = old.unknownOptions {
+            throw EnsembleError(
+                .wrong, "\(reason). Aviary would lose these options: bring that file back")
+        }
+        guard let before = RunningSettings(old, configuration),
+            let after = RunningSettings(old.successor("aviary", configuration), configuration),
+            let names = before.differences(to: after)
+        else { return }
+        throw EnsembleError(
+            .wrong,
+            "java.env or zookeeper-env.sh beside \(configuration) would give Aviary settings that the "
+                + "old server does not have: \(names). Remove them there, or restart the old server "
+                + "with them")
+    }
+
+    /// The settings that its process runs with; nil without a process.
+    private var settings: RunningSettings? {
+        guard let pid, let configuration else { return nil }
+        return RunningSettings(of: LocalServer(pid: pid, configuration: configuration))
+    }
+
+    /// Throws if the server that has replaced this one has other settings; Apache's server then comes
+    /// back.
+    private func compare(_ before: RunningSettings, wasApache: Bool, image: String) throws {
+        let new = try ReplaceableServer(at: place)
+        guard let names = new.settings.flatMap({ before.differences(to: $0) }) else { return }
+        var reason = "the new server ran with other settings than the old one: \(names)"
+        if case .unit(let takeover) = way {
+            reason += ". 'systemctl cat \(takeover.unit)' shows what changes its variables"
+        }
+        guard wasApache else { throw EnsembleError(reason) }
+        do { try new.replace(by: .apache, image: image) } catch {
+            throw EnsembleError("\(reason). The old server did not come back: \(error)")
+        }
+        throw EnsembleError("\(reason). The old server was started again")
+    }
 
     /// The settings of its container; nil for other servers.
     func containerSettings(image: String) throws(EnsembleError) -> SettingsSource? {
@@ -158,10 +203,16 @@ struct ReplaceableServer {
     /// `image` is the container image of Aviary.
     func replace(by product: ServerProduct, image: String) throws {
         guard try standing(for: product, image: image) != .done else { return }
+        let before = settings
+        let wasApache = self.product == .apache
         switch way {
         case .unit(let takeover): try replace(takeover, by: product)
         case .process: try replaceProcess(by: product, isUpgrade: self.product == product)
         case .container(let takeover): try takeover.replace(by: product, image: image, at: place)
+        }
+        // The way back starts the old server as it was.
+        if product == .aviary, let before {
+            try compare(before, wasApache: wasApache, image: image)
         }
     }
 
@@ -183,11 +234,12 @@ struct ReplaceableServer {
         switch way {
         case .container(let takeover): try takeover.settle(at: place)
         case .unit(let takeover):
-            guard pid == nil else { return }
+            guard pid == nil else { return try takeover.dependants.restart() }
             if product == .apache {
                 try replace(takeover, by: product)
             } else {
                 try takeover.restart()
+                try takeover.dependants.restart()
             }
         case .process:
             guard TakeoverRecord(port: place.port) != nil else { return }

@@ -1,6 +1,7 @@
 // What a person types to replace a server by one of the other product. The new server outlives the
 // terminal, and something starts it after a reboot, or the person is told to see to that.
 
+internal import Configuration
 package import ServerProbes
 internal import Specs
 internal import Storage
@@ -66,10 +67,19 @@ package struct ServerReplacement: Equatable {
             lines += [old.end, old.detached(words)]
             return
         }
-        let name = ServerReplacement.unit(at: old.port)
-        lines += [
-            old.unit(words).command(writing: name), old.end, "systemctl enable --now \(name)",
-        ]
+        guard let first = old.formerUnits.first else {
+            let name = ServerReplacement.unit(at: old.port)
+            lines += [
+                old.unit(words).command(writing: name), old.end, "systemctl enable --now \(name)",
+            ]
+            return
+        }
+        // A disabled unit still starts with each unit that requires it, so the old unit runs Aviary.
+        lines += old.formerUnits.dropFirst().map {
+            ServerUnit.command(silencing: $0, old.server.configuration)
+        }
+        lines += [old.unit(words).command(changing: first), old.end, old.start]
+        if !old.isEnabled { lines.append("systemctl enable \(ShellWord.quoted(first))") }
     }
 
     /// Starts Apache ZooKeeper again in the place of a server of this machine.
@@ -83,6 +93,11 @@ package struct ServerReplacement: Equatable {
         }
         typist = new.typist
         lines = [new.end] + new.withdrawals
+        if new.hasDropIns {
+            lines += [ServerUnit.command(restoring: new.formerUnits), new.start]
+            return
+        }
+        if let own = new.server.unit { lines.append("systemctl disable \(ShellWord.quoted(own))") }
         if let first = new.formerUnits.first {
             lines += new.formerUnits.dropFirst().map {
                 "systemctl enable \(ShellWord.quoted($0))"
@@ -96,38 +111,46 @@ package struct ServerReplacement: Equatable {
                 "Nothing starts the server after a reboot: let a script run the last command at each "
                     + "boot, too.")
         }
-        lines.append(new.command(["zkServer.sh", "start", new.server.configuration]))
+        lines.append(
+            new.command(["zkServer.sh", "start", new.server.configuration], new.variablesOfJava))
     }
 
     /// Makes the commands for a server that cannot be seen from here.
     init(at port: Int, by product: ServerProduct) {
-        let name = ServerReplacement.unit(at: port)
+        let name = "zookeeper.service"
+        let stop = "systemctl stop \(DependentUnits.option) zookeeper"
+        let start = "systemctl daemon-reload && systemctl start zookeeper"
+        let bound = "Units with BindsTo=\(name) stop with the server: start them again."
         guard product == .aviary else {
+            let own = ServerReplacement.unit(at: port)
             notes = [
-                "If other services run these servers there, change the names. If Aviary's Debian "
-                    + "package has replaced zookeeperd, type this instead: apt install zookeeperd"
+                bound,
+                "If the server runs as \(own), type this instead: systemctl disable --now \(own) && "
+                    + "systemctl enable --now zookeeper",
+                "If another service runs the server there, change the name. If Aviary's Debian "
+                    + "package has replaced zookeeperd, type this instead: apt install zookeeperd",
             ]
-            lines = ["systemctl disable --now \(name) && systemctl enable --now zookeeper"]
+            // Without the drop-in, the server goes on.
+            lines = ["\(ServerUnit.command(restoring: [name])) && \(stop) && \(start)"]
             return
         }
         notes = [
             "Install aviary there first. Write into the first line which user runs the old server, and "
-                + "the zoo.cfg and the -D options of its Java command. Make sure that nothing else "
-                + "starts the old server again. Without systemd, FROM-ZOOKEEPER.md says what to type."
+                + "the zoo.cfg and the -D options of its Java command. Make sure that nothing but "
+                + "\(name) starts the old server. Without that unit, FROM-ZOOKEEPER.md says what to type.",
+            bound,
         ]
-        var unit = ServerUnit()
-        unit.formers = ["zookeeper.service"]
-        unit.service = [
-            "\"User=$user\"", "\"Environment='SERVER_JVMFLAGS=$flags'\"",
+        let unit = ServerUnit(service: [
+            "\"User=$user\"", "\"Environment='\(ServerEnvironment.keptName)=$flags'\"",
             "\"ExecStart=$(command -v aviary) server $file\"",
-        ]
+        ])
         lines = [
-            "user=zookeeper file=/etc/zookeeper/conf/zoo.cfg flags=''", unit.command(writing: name),
+            "user=zookeeper file=/etc/zookeeper/conf/zoo.cfg flags=''",
+            "aviary --version && \(unit.command(changing: name))",
             // The old server stays if the program or the name is not the right one. The brackets keep the
             // pattern from finding a shell with this line.
-            "aviary --version && systemctl disable --now zookeeper && "
-                + "while pgrep -f \"[Q]uorumPeerMain $file\"; do sleep 1; done && "
-                + "systemctl enable --now \(name)",
+            "aviary --version && \(stop) && "
+                + "while pgrep -f \"[Q]uorumPeerMain $file\"; do sleep 1; done && \(start)",
         ]
     }
 
@@ -135,35 +158,54 @@ package struct ServerReplacement: Equatable {
     static func unit(at port: Int) -> String { "aviary-\(port).service" }
 }
 
-/// A systemd unit that a person writes with one command.
+/// A systemd unit, or a drop-in for one, that a person writes with one command.
 struct ServerUnit {
-    /// The units that have started the old server, the one that ran it first.
-    ///
-    /// Only one of them and this one can run at a time, because Apache's server takes no lock on its data.
-    var formers: [String] = []
     /// The lines about this server, each as a word of a shell.
     var service: [String] = []
 
-    private static let sign = "Conflicts="
+    private static let restarts = ["Restart=on-failure", "RestartSec=2", "LimitNICE=-4"]
 
-    /// Returns the command that writes the file of the unit.
+    private static func quoted(_ lines: [String]) -> [String] { lines.map { ShellWord.quoted($0) } }
+
+    /// Returns the command that writes the file of a new unit.
     func command(writing name: String) -> String {
-        let others = formers.joined(separator: " ")
-        let order = formers.isEmpty ? "" : " \(others)"
-        var head = ["[Unit]", "After=network-online.target\(order)", "Wants=network-online.target"]
-        if !formers.isEmpty { head.append(ServerUnit.sign + others) }
-        let tail = [
-            "Restart=on-failure", "RestartSec=2", "LimitNICE=-4", "[Install]",
-            "WantedBy=multi-user.target",
-        ]
-        func quoted(_ lines: [String]) -> [String] { lines.map { ShellWord.quoted($0) } }
-        let words = quoted(head + ["[Service]"]) + service + quoted(tail)
+        let head = ["[Unit]", "After=network-online.target", "Wants=network-online.target"]
+        let tail = ServerUnit.restarts + ["[Install]", "WantedBy=multi-user.target"]
+        let words = ServerUnit.quoted(head + ["[Service]"]) + service + ServerUnit.quoted(tail)
         return "printf '%s\\n' \(words.joined(separator: " ")) >/etc/systemd/system/\(name)"
     }
 
-    /// Returns the units that a unit with this text has replaced.
+    /// Returns the command that lets the unit of the old server run Aviary.
+    func command(changing name: String) -> String {
+        let head = ServerUnit.quoted(["[Service]"] + UnitTakeover.resets)
+        return ServerUnit.command(
+            head + service + ServerUnit.quoted(ServerUnit.restarts), into: name)
+    }
+
+    /// Returns the command that lets another unit start no server with this zoo.cfg.
+    static func command(silencing name: String, _ configuration: String) -> String {
+        let lines = ["# \(SystemdText.quoted(configuration))", "[Unit]", "ConditionPathExists=!/"]
+        return command(quoted(lines), into: name)
+    }
+
+    /// Returns the command that removes the drop-ins of these units.
+    static func command(restoring names: [String]) -> String {
+        "rm " + names.map { dropIn(of: $0) }.joined(separator: " ")
+    }
+
+    private static func dropIn(of name: String) -> String {
+        ShellWord.quoted("/etc/systemd/system/\(name).d/\(UnitTakeover.names[0])")
+    }
+
+    private static func command(_ words: [String], into name: String) -> String {
+        "mkdir -p \(ShellWord.quoted("/etc/systemd/system/\(name).d")) && "
+            + "printf '%s\\n' \(words.joined(separator: " ")) >\(dropIn(of: name))"
+    }
+
+    /// Returns the units that a unit of an earlier release has replaced.
     static func formers(in text: String) -> [String] {
-        text.split(separator: "\n").filter { $0.hasPrefix(sign) }
+        let sign = "Conflicts="
+        return text.split(separator: "\n").filter { $0.hasPrefix(sign) }
             .flatMap { $0.dropFirst(sign.count).split(separator: " ").map(String.init) }
     }
 }

@@ -144,6 +144,8 @@ enum ServerStarter: Equatable {
         let lines = properties.split(separator: "\n")
         return lines.contains("MainPID=\(pid)")
             || lines.contains("MainPID=0")
-                && lines.contains { $0.hasPrefix("SourcePath=/etc/init.d/") }
+                && lines.contains {
+                    $0.hasPrefix("SourcePath=") && HostSystem.isInitScript($0.dropFirst(11))
+                }
     }
 }

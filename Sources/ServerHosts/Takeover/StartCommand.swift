@@ -87,6 +87,13 @@ struct StartCommand {
         ["zkServer.sh", "zookeeper-server-start", "QuorumPeerMain"].contains { text.contains($0) }
     }
 
+    /// Whether a text mentions ZooKeeper, but names no program that starts servers.
+    ///
+    /// Aviary reads only one level of scripts, so it cannot tell what such a job starts.
+    static func onlyMentions(_ text: String) -> Bool {
+        text.lowercased().contains("zookeeper") && !names(text)
+    }
+
     private func parts(of text: String, _ beginning: Place) -> [Part] {
         var place = beginning
         return StartCommand.commands(in: text).map { words in

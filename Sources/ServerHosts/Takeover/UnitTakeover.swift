@@ -29,6 +29,14 @@ struct UnitTakeover {
 
     private var files: [String] { UnitTakeover.names.map { "\(folder)/\($0)" } }
 
+    /// The file with the options of the server.
+    ///
+    /// Every user sees what `Environment=` sets, and each `EnvironmentFile=` of the unit overrides that.
+    private var optionsFile: String { "\(folder)/aviary-takeover.env" }
+
+    /// The units that need this one.
+    var dependants: DependentUnits { DependentUnits(unit: unit, host: host) }
+
     /// Whether this unit runs Aviary because of a takeover.
     var isReplaced: Bool { files.contains { (try? fileSystem.exists($0)) ?? false } }
 
@@ -52,7 +60,9 @@ struct UnitTakeover {
 
     /// Removes the drop-in, and its folder if that is empty then.
     private func remove() throws {
-        for file in files where try fileSystem.exists(file) { try fileSystem.remove(file) }
+        for file in files + [optionsFile] where try fileSystem.exists(file) {
+            try fileSystem.remove(file)
+        }
         _ = unsafe rmdir(folder)
     }
 
@@ -63,47 +73,53 @@ struct UnitTakeover {
             || shown.output.contains("SubState=auto-restart")
     }
 
-    /// Returns the text of the drop-in.
-    ///
-    /// `user` is set only if the unit leaves the choice of the user to its program.
-    static func text(_ words: [String], variables: [String], user: (name: String, group: String)?)
-        -> String
-    {
+    /// The beginning of each drop-in that aviary has written itself, and not a person.
+    static let sign = "# Written by the takeover"
+
+    /// The lines that remove what belongs to the old program.
+    static let resets = [
+        "Type=simple", "PIDFile=", "RemainAfterExit=no", "GuessMainPID=yes",
+        "KillMode=control-group", "ExecStart=", "ExecStartPost=", "ExecReload=", "ExecStop=",
+        "ExecStopPost=", "SuccessExitStatus=",
+    ]
+
+    /// Returns the text of the drop-in, with `settings` at its end.
+    static func text(_ words: [String], settings: [String] = []) -> String {
         let command = words.map { SystemdText.quoted($0) }.joined(separator: " ")
-        let environment = variables.map { "Environment=\(SystemdText.quoted($0))\n" }.joined()
-        let identity = user.map { "User=\($0.name)\nGroup=\($0.group)\n" } ?? ""
+        let own = ["ExecStart=\(command)", "Restart=on-failure", "RestartSec=2", "LimitNICE=-4"]
         return """
-            # Written by the takeover of aviary. This unit runs Aviary instead of Apache ZooKeeper. To go
+            \(sign) of aviary. This unit runs Aviary instead of Apache ZooKeeper. To go
             # back, use the option --back of the takeover. Or stop the unit, remove this file, and type
             # 'systemctl daemon-reload'.
             [Service]
-            Type=simple
-            PIDFile=
-            RemainAfterExit=no
-            GuessMainPID=yes
-            KillMode=control-group
-            ExecStart=
-            ExecStart=\(command)
-            ExecStartPost=
-            ExecReload=
-            ExecStop=
-            ExecStopPost=
-            SuccessExitStatus=
-            Restart=on-failure
-            RestartSec=2
-            LimitNICE=-4
-            \(identity)\(environment)
+            \((resets + own + settings).joined(separator: "\n"))
+
             """
     }
 
-    /// Returns the drop-in for a server that was started like this one.
-    func text(_ words: [String], variables: [String], of server: ProcessImage?) -> String {
+    /// Saves the options of a server, and returns the drop-in that starts a program like that server.
+    func text(_ words: [String], like server: ProcessImage) throws -> String {
         let shown = host.run(["systemctl", "show", "--property=User", "--value", unit], 60).output
         // An earlier takeover may have chosen the user that systemd shows now.
         let hasOwnUser =
             shown.contains { !$0.isWhitespace } && !(dropIn?.contains("\nUser=") ?? false)
-        let owner = hasOwnUser ? nil : server?.ownerNames
-        return UnitTakeover.text(words, variables: variables, user: owner)
+        let owner = hasOwnUser ? nil : server.ownerNames
+        let variables = server.serverVariables.map { variable in
+            let name = variable.prefix { $0 != "=" }
+            let value = variable.dropFirst(name.count + 1).map {
+                "\"\\$`".contains($0) ? "\\\($0)" : String($0)
+            }
+            return "\(name)=\"\(value.joined())\"\n"
+        }
+        try PrivateFile.write(variables.joined(), to: optionsFile)
+        // The script of the old server can have changed the folder.
+        let places = [
+            "WorkingDirectory=-\(server.directory)", "EnvironmentFile=\(optionsFile)",
+        ]
+        return UnitTakeover.text(
+            words,
+            settings: (owner.map { ["User=\($0.name)", "Group=\($0.group)"] } ?? [])
+                + places.map { $0.replacing("%", with: "%%") })
     }
 
     /// Lets a unit start nothing, because something else starts Aviary with this zoo.cfg.
@@ -164,7 +180,7 @@ struct UnitTakeover {
     /// can return before the end, and without its file with the process id it does nothing.
     private func stop(_ server: Int32?) throws(EnsembleError) {
         let process = server.map { EndingProcess($0) }
-        try tell(["stop", unit])
+        try tell(["stop", DependentUnits.option, unit])
         try process?.end()
     }
 
