@@ -1,12 +1,13 @@
 """What a takeover keeps: the options of Java, the units that need a server, and the members that Apache's leader has forgotten."""
 import pathlib
 import re
+import textwrap
 from collections.abc import Callable
 
 import pytest
 
 import test_takeover_services as services
-from harness import booted, clients
+from harness import booted, clients, places
 from harness.ensemble import Ensemble
 from harness.server import Server
 from harness.waiting import eventually
@@ -92,6 +93,29 @@ def test_units_keep_their_options_and_the_units_that_need_them(machine: booted.M
     assert not machine("find /etc/systemd/system /run -name '*aviary-takeover*'")
 
 
+def test_the_steps_of_the_manual_keep_the_units_that_need_the_server(machine: booted.Machine) -> None:
+    manual = (places.ROOT / "Documentation/FROM-ZOOKEEPER.md").read_text().split("## By hand, on hosts")[1]
+    stop, drop_in, start, _, back = (textwrap.dedent(each).rstrip(" ") for each in re.findall(r"```text\n(.*?)```", manual, re.DOTALL)[:5])
+    put(machine, "/etc/zookeeper/zoo.cfg", "dataDir=/srv/data\nclientPort=2181\nadmin.enableServer=false\n")
+    unit = services.UNIT.format(number=1, main=MAIN).replace("/srv/1", "/etc/zookeeper").replace("daemon", "zookeeper")
+    put(machine, "/etc/systemd/system/zookeeper.service", unit)
+    put(machine, "/etc/systemd/system/kafka.service", DEPENDANT.format(relation="Requires", unit="zookeeper"))
+    machine("useradd --system --user-group zookeeper; install -d -o zookeeper /srv/data; ln -s /programs/aviary /usr/local/bin\n"
+            "systemctl enable --now zookeeper kafka")
+    kafka = machine("systemctl show --property=MainPID kafka")
+
+    def is_ours() -> bool:
+        return "aviary" in machine.until("echo srvr | timeout 5 /programs/nc localhost 2181 | grep version", 90)
+    assert not is_ours()
+    # This machine has no pgrep.
+    machine(stop.splitlines()[0])
+    put(machine, "/etc/systemd/system/zookeeper.service.d/~aviary-takeover.conf", drop_in)
+    machine(start)
+    assert is_ours()
+    machine(back)
+    assert not is_ours() and machine("systemctl show --property=MainPID kafka") == kafka
+
+
 def test_a_process_keeps_its_options_and_its_pid_file(tmp_path: pathlib.Path, make_ensemble: Callable[..., Ensemble]) -> None:
     ensemble = make_ensemble(["apache", "aviary", "aviary"], config={"jute.maxbuffer": 4000000}).start(2, 3)
     old, pid_file = ensemble[1], tmp_path / "run.pid"
@@ -168,6 +192,25 @@ def test_old_members_of_apaches_leader_do_not_count(tmp_path: pathlib.Path, make
     for _ in range(6):
         code, out, err = aviary("takeover", *(server.cfg for server in ensemble), "--plan")
         assert code == 2 and len(re.findall(r"restart server \d: product", out)) == 3, f"{out}{err}"
+
+
+def test_old_ports_of_apaches_leader_do_not_count(tmp_path: pathlib.Path, make_ensemble: Callable[..., Ensemble]) -> None:
+    ensemble = make_ensemble(["apache"] * 3, config={"4lw.commands.whitelist": "srvr", "snapCount": 2}).start().wait_ready()
+    client = clients.kazoo(ensemble.addresses)
+    for _ in range(10):
+        client.create("/n", sequence=True)
+    clients.let_go(client)
+    ensemble.stop()
+    ports = {server: places.free_port() for server in ensemble}
+    for server in ensemble:
+        server.members = [f"server.{each.identity}=127.0.0.1:{ports[each]}:{line.split(':')[-1]}" for each, line in zip(ensemble, ensemble.members)]
+        server.write_files()
+    ensemble.start().wait_ready()
+    client = clients.kazoo(ensemble.leader().address)
+    assert f":{ports[ensemble[1]]}:" not in client.get("/zookeeper/config")[0].decode()
+    clients.let_go(client)
+    spec = Launcher(tmp_path).do("import", ensemble.addresses, "--name", "moved")
+    assert all(str(port) in spec for port in ports.values()), spec
 
 
 @pytest.mark.parametrize("size", [1 << 30, (1 << 31) - 1])
