@@ -114,6 +114,12 @@ def test_the_steps_of_the_manual_keep_the_units_that_need_the_server(machine: bo
     assert is_ours()
     machine(back)
     assert not is_ours() and machine("systemctl show --property=MainPID kafka") == kafka
+    # A server at this address does not count as one of this machine, so it gets the commands for a usual host.
+    for option in ("", "--back"):
+        said = machine(f"/programs/aviary takeover 0.0.0.0:2181 {option} 2>&1 || [ $? = 64 ]")
+        assert "BindsTo=zookeeper.service" in said, said
+        machine("\n".join(re.findall("^  (.+)", said, re.MULTILINE)).replace("/conf/zoo.cfg", "/zoo.cfg"))
+        assert is_ours() == (not option) and machine("systemctl show --property=MainPID kafka") == kafka
 
 
 def test_a_process_keeps_its_options_and_its_pid_file(tmp_path: pathlib.Path, make_ensemble: Callable[..., Ensemble]) -> None:
@@ -214,11 +220,11 @@ def test_old_ports_of_apaches_leader_do_not_count(tmp_path: pathlib.Path, make_e
 
 
 @pytest.mark.parametrize("size", [1 << 30, (1 << 31) - 1])
-@pytest.mark.parametrize("is_option", [True, False])
-def test_a_huge_jute_maxbuffer_starts_a_server(make_server: Callable[..., Server], size: int, is_option: bool) -> None:
+@pytest.mark.parametrize("place", ["zoo.cfg", "JVMFLAGS", "JAVA_TOOL_OPTIONS"])
+def test_a_huge_jute_maxbuffer_starts_a_server(make_server: Callable[..., Server], size: int, place: str) -> None:
     server = make_server()
-    if is_option:
-        server.properties = [f"jute.maxbuffer={size}", f"zookeeper.jute.maxbuffer.extrasize={size}"]
+    if place != "zoo.cfg":
+        server.environment = {place: f"-Djute.maxbuffer={size} -Dzookeeper.jute.maxbuffer.extrasize={size}"}
     else:
         server.config["jute.maxbuffer"] = size
         server.write_files()
