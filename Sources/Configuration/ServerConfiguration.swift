@@ -210,6 +210,8 @@ package struct QuorumLimits: Equatable, Sendable {
     /// The silence after which voters that agree replace their leader, in milliseconds
     /// (`aviary.leaderTimeoutMs`); 0 waits `syncLimit` ticks.
     package var leaderTimeout: Int64 = 400
+    /// How many servers must have no data before they found an ensemble (`aviary.serverCount`).
+    package var serverCount = 0
     /// Whether the last packets of a link are logged when it ends (`messageTracker.Enabled`).
     package var tracksPackets = false
     /// The number of those packets in each direction (`messageTracker.BufferSize`).

@@ -15,6 +15,10 @@ package struct ContainerSituation: Sendable {
     package var read: @Sendable (String) -> String?
     /// Returns the names in a directory; nil if there is no such directory.
     package var list: @Sendable (String) -> [String]?
+    /// Returns the number of hosts behind a DNS name.
+    ///
+    /// Only a start asks DNS. A health check must not wait for it.
+    package var countHosts: @Sendable (String) -> Int = { _ in 0 }
     package init(
         variables: [String: String], arguments: [String], hostName: String,
         read: @escaping @Sendable (String) -> String?,

@@ -201,6 +201,7 @@ struct ContainerServerPlanner {
             adoptCommitted(in: data)
         }
         let obsolete = try join(data)
+        setServerCount()
         if settings["standaloneEnabled"] == "false", !hasMembers {
             settings.set(
                 "server.\(environment.identity?.id ?? 1)",

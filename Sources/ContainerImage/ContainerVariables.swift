@@ -16,6 +16,15 @@ package struct ContainerVariables {
         self.spec = spec
     }
 
+    /// The key that keeps empty servers from founding a second ensemble.
+    static let serverCountKey = "aviary.serverCount"
+
+    /// The variable with the number of all servers: that of the spec, unless its config has another.
+    package var serverCount: Variable {
+        let given = spec.config.last { $0.key == ContainerVariables.serverCountKey }
+        return ("ZOO_CFG_aviary_serverCount", given?.value ?? String(spec.servers.count))
+    }
+
     /// The defaults of a spec that differ from those of the official image.
     static let defaults: [ConfigEntry] = [
         ConfigEntry(key: "initLimit", value: "10"), ConfigEntry(key: "syncLimit", value: "5"),

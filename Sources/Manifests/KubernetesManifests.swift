@@ -105,7 +105,8 @@ package struct KubernetesManifests {
         let members = KubernetesMembers(name: name, image: options.image, spec: wanted)
         let policy = isForTLSAlone ? [networkPolicy(members)] : []
         let documents =
-            [services, disruptionBudget] + policy + [secret, try statefulSet(), members.text]
+            [services, disruptionBudget] + policy
+            + [secret, serverCount, try statefulSet(), members.text]
         return head + documents.map { "---\n" + $0 }.joined()
     }
 
@@ -246,6 +247,23 @@ package struct KubernetesManifests {
             """
     }
 
+    /// The number of servers.
+    ///
+    /// It is not in the template of the pods, because a change of the template restarts all servers.
+    private var serverCount: String {
+        """
+        # Pods with empty volumes found a new ensemble only if so many pods run, and none of them has data.
+        apiVersion: v1
+        kind: ConfigMap
+        metadata:
+          name: \(name)-servers
+          labels: \(labels)
+        data:
+          count: \(RenderText.quoted(ContainerVariables(spec: spec).serverCount.value))
+
+        """
+    }
+
     /// The spec that the members must match.
     private var wanted: String {
         let servers = placed.servers.map { server in
@@ -265,8 +283,11 @@ package struct KubernetesManifests {
         let members = ContainerVariables.members(first).map { "                \($0)\n" }.joined()
         let container = ContainerVariables(spec: spec)
         let variables = try container.common() + container.own(ports)
+        let fixed = [
+            "ZOO_STANDALONE_ENABLED", "ZOO_CFG_reconfigEnabled", container.serverCount.name,
+        ]
         let environment = variables.filter {
-            !["ZOO_STANDALONE_ENABLED", "ZOO_CFG_reconfigEnabled"].contains($0.name)
+            !fixed.contains($0.name)
         }.map {
             "            - {name: \($0.name), value: \(RenderText.quotedForExpansion($0.value))}\n"
         }.joined()

@@ -76,6 +76,8 @@ struct KubernetesStatefulSet {
                       value: >-
         \(members)            # A pod that is not in the list joins without a vote, until \(name)-members makes it a member.
                     - {name: AVIARY_JOIN, value: "$(POD_NAME).\(name)-servers:2888:3888;2181"}
+                    - name: ZOO_CFG_aviary_serverCount
+                      valueFrom: {configMapKeyRef: {name: \(name)-servers, key: count}}
                     - {name: ZOO_CFG_reconfigEnabled, value: "true"}
                     - {name: ZOO_STANDALONE_ENABLED, value: "false"}
                     - name: ZOO_CFG_DigestAuthenticationProvider_superDigest

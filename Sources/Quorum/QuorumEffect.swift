@@ -131,6 +131,8 @@ package enum QuorumEffect: Equatable, Sendable {
 
     /// Writes a line to the server's log, as a warning if the operator may have to act.
     case note(String, isWarning: Bool)
+    /// Writes an error to the server's log; the server goes on.
+    case alarm(String)
     /// Stops the server with this exit code.
     case fatal(code: Int32, reason: String)
 }

@@ -35,6 +35,7 @@ extension QuorumPeer {
                 case .received(let notification, let server, let isFirst):
                     let membership = configuration(of: notification, from: server)
                     adopt(membership)
+                    if notification.state == .leading { heardLeader(server, notification) }
                     if activity == .electing { context.hear(notification.configuration ?? []) }
                     if notification.state == .looking, context.committed.isVoter(server) {
                         leader?.voterLooks(
@@ -120,6 +121,7 @@ extension QuorumPeer {
 
     mutating func electionHitDeadline() {
         election.hitDeadline(context)
+        callAbsentVoters()
         exchange()
         mesh.hitDeadline(isLooking: election.state == .looking, &context)
         exchange()

@@ -31,6 +31,7 @@ package struct QuorumPeer {
     var leader: Leader?
     var learner: Learner?
     var activity = Activity.idle
+    var rollCall = RollCall()
     /// What the end of the last role has told about the next leader.
     private var parting: (succession: Succession?, lost: ServerID?) = (nil, nil)
     /// The configuration in the last notification, as bytes and decoded; `membership` is nil if
@@ -68,6 +69,12 @@ package struct QuorumPeer {
             return context.effects.add(.fatal(code: 1, reason: reason))
         }
         look()
+        if election.newEnsemble != nil, settings.serverCount > 1 {
+            context.note(
+                "This server has no data. If another server has data, this one waits for a leader."
+                    + " A new ensemble begins only when \(settings.serverCount) servers run and"
+                    + " none has data (aviary.serverCount)")
+        }
         settle()
     }
 
@@ -165,6 +172,7 @@ package struct QuorumPeer {
 
     private mutating func serve(under chosen: ServerID) {
         activity = .serving
+        rollCall = RollCall()
         if chosen == settings.myID {
             leader = Leader(&context)
         } else {

@@ -105,6 +105,11 @@ package struct QuorumSettings: Equatable, Sendable {
     ///
     /// False if it may have lost its data.
     package var mayBegin = true
+    /// How many servers, members or not, must have no data before they begin a history; see
+    /// `NewEnsemble`.
+    ///
+    /// 0 is for a server whose configuration cannot be outdated.
+    package var serverCount = 0
 
     /// Makes the settings of server `myID`, with Apache ZooKeeper's defaults for the rest.
     package init(

@@ -66,7 +66,7 @@ private let effective = [
     "readonlymode.enabled=true", "messageTracker.Enabled=true", "messageTracker.BufferSize=3",
     "netty.server.earlyDropSecureConnectionHandshakes=true", "multiAddress.enabled=true",
     "multiAddress.reachabilityCheckEnabled=false", "multiAddress.reachabilityCheckTimeoutMs=9",
-    "multiAddress.enabled=true\nserver.1=h:1:2|i:1:2",
+    "multiAddress.enabled=true\nserver.1=h:1:2|i:1:2", "aviary.serverCount=3",
 ]
 
 private let ofTLS = [

@@ -14,6 +14,7 @@ from conformance import zkwire as w
 from harness import apache_image, engine as engines, places
 from harness.waiting import eventually
 from test_change import Launcher, Load
+from test_grown import pod_environment
 
 pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(150)]
 SERVERS = "server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181"
@@ -603,18 +604,10 @@ def test_rendered_compose_file_starts_an_ensemble_with_tls(engine, project, tmp_
 def start_pods(engine, network, manifests, ordinals, name="orders"):
     """Starts containers with the names, the environment and the rights of the pods in a stateful set."""
     [pods] = [each for each in manifests if each["kind"] == "StatefulSet"]
-    [secret] = [each for each in manifests if each["kind"] == "Secret"]
-    [container] = pods["spec"]["template"]["spec"]["containers"]
     started = []
     for ordinal in ordinals:
         pod = f"{name}-{ordinal}"
-        words = []
-        for variable in container["env"]:
-            value = variable.get("value")
-            if value is None:
-                source = variable["valueFrom"]
-                value = pod if "fieldRef" in source else secret["stringData"][source["secretKeyRef"]["key"]]
-            words += ["-e", f"{variable['name']}={value.replace('$(POD_NAME)', pod)}"]
+        words = [word for key, value in pod_environment(manifests, pod).items() for word in ("-e", f"{key}={value}")]
         started.append(engine.run(
             "--net", network, "--hostname", pod, "--network-alias", f"{pod}.{pods['spec']['serviceName']}", "--read-only",
             "--cap-drop", "ALL", "--security-opt", "no-new-privileges", "--user", "1000:1000", *words, engine.image))

@@ -48,10 +48,10 @@ def test_manifests_are_valid(spec, version):
         validate.validate(document, version, strict=True)
         documents.remove(document)
     kinds = [document["kind"] for document in documents]
-    assert kinds == ["Service", "Service", "PodDisruptionBudget", "Secret", "StatefulSet", "Deployment"]
+    assert kinds == ["Service", "Service", "PodDisruptionBudget", "Secret", "ConfigMap", "StatefulSet", "Deployment"]
     for document in documents:
         validate.validate(document, version, strict=True)
-    [container] = documents[4]["spec"]["template"]["spec"]["containers"]
+    [container] = documents[5]["spec"]["template"]["spec"]["containers"]
     names = [variable["name"] for variable in container["env"]]
     assert len(names) == len(set(names)), names
     wants_tls = "secured.yaml" in str(spec)
@@ -61,9 +61,9 @@ def test_manifests_are_valid(spec, version):
     assert mounted == {"/data", "/conf"} | ({f"/etc/zookeeper/{name}" for name in ("server.p12", "trust.pem", "quorum.p12")}
                                             if wants_tls else set())
     # The validator must find a mistake, or its success proves nothing.
-    documents[4]["spec"]["template"]["spec"]["containers"][0]["image"] = 7
+    documents[5]["spec"]["template"]["spec"]["containers"][0]["image"] = 7
     with pytest.raises(validate.ValidationError):
-        validate.validate(documents[4], version, strict=True)
+        validate.validate(documents[5], version, strict=True)
 
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="there is no systemd-analyze")

@@ -106,7 +106,12 @@ enum Container {
     /// A process that was started as root reads everything as root and gives the folders to the
     /// image's user. It has dropped the rights of root when this method returns.
     static func prepare(_ arguments: [String]) throws -> ContainerPlan {
-        let found = situation(arguments)
+        var found = situation(arguments)
+        found.countHosts = { name in
+            // A host can have an address of each family, and those differ in length.
+            let families = Dictionary(grouping: FourLetterClient.resolve(name, 1), by: \.count)
+            return families.values.map { Set($0).count }.max() ?? 0
+        }
         let plan = try plan(found)
         guard let path = plan.startedConfiguration else { return plan }
         try checkPlace(found.variables)

@@ -68,8 +68,7 @@ struct Election {
         resendDelay = context.settings.resendDelay.lowerBound
         mayVote = context.history.hasDatabase || Mutant.emptyServerVotes.isOn
         if !mayVote, context.settings.mayBegin, context.committed.isVoter(me) {
-            let patience = context.now + context.settings.bootstrapPatience
-            if newEnsemble == nil { newEnsemble = NewEnsemble(me: me, patienceEnds: patience) }
+            if newEnsemble == nil { newEnsemble = NewEnsemble(context.settings, now: context.now) }
         } else {
             newEnsemble = nil
         }
@@ -152,7 +151,9 @@ struct Election {
             if vote.state == .looking, state != .looking || version < context.committed.version {
                 answer(server, round: round, context)
             }
-            return
+            guard !context.isBackup(server) else { return }
+            newEnsemble?.heard(vote, isFirst: isFirst, knowing: version, fromNonVoter: server)
+            return checkNewEnsemble(context)
         }
         guard state == .looking else {
             if vote.state == .looking { answer(server, round: current.round, context) }
@@ -180,7 +181,7 @@ struct Election {
             && Vote(notification).isBetter(than: current, in: QuorumSystem(context.committed))
     }
 
-    private mutating func answer(_ server: ServerID, round: Int64, _ context: PeerContext) {
+    mutating func answer(_ server: ServerID, round: Int64, _ context: PeerContext) {
         var vote = state == .looking ? proposal : current
         vote.round = round
         send(vote, to: server, context)

@@ -269,7 +269,7 @@ struct ElectionMesh {
     }
 
     /// Closes the link to a server, if there is one.
-    private mutating func drop(_ server: ServerID, _ context: inout PeerContext) {
+    mutating func drop(_ server: ServerID, _ context: inout PeerContext) {
         guard let link = peers[server]?.link else { return }
         peers[server]?.link = nil
         servers[link] = nil

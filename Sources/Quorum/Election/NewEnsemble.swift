@@ -16,6 +16,14 @@ import AviaryRecords
 /// The setting `mayBegin` excludes servers that may have lost their data. Without it one danger is
 /// left: if one server loses its data, another never had any, and all servers with the history are
 /// away for that time, the two may begin a new history.
+///
+/// A container starts with the first members of its ensemble, which may have grown since. The setting
+/// `serverCount` adds three conditions for it:
+///
+/// - That many servers have shown that they have no data. Servers without a vote count, too.
+/// - No server without a vote has shown a history.
+/// - With a count of 1 the size is unknown, so the server first listens for a leader's call
+///   (`RollCall`).
 struct NewEnsemble {
     /// Voters that have shown that they have no data, and this server.
     private var empty: Set<ServerID>
@@ -23,11 +31,36 @@ struct NewEnsemble {
     private var patienceEnds: Int64?
     private var isPatienceOver = false
     private let me: ServerID
+    private let serverCount: Int
+    /// Whether the servers without a vote have data, as far as they have shown it.
+    private var hasData: [ServerID: Bool] = [:]
+    /// Until when this server listens for a leader's call; nil after that time.
+    private var listensUntil: Int64?
 
-    init(me: ServerID, patienceEnds: Int64) {
-        self.me = me
-        self.empty = [me]
-        self.patienceEnds = patienceEnds
+    /// How long a server listens for a leader's call, in milliseconds.
+    static let listeningTime: Int64 = 5000
+
+    init(_ settings: QuorumSettings, now: Int64) {
+        me = settings.myID
+        empty = [settings.myID]
+        patienceEnds = now + settings.bootstrapPatience
+        serverCount = settings.serverCount
+        listensUntil = settings.serverCount == 1 ? now + NewEnsemble.listeningTime : nil
+    }
+
+    /// Handles the vote of a server that is no voter here.
+    ///
+    /// `version` is that of its configuration. Only a leader gives a configuration a version.
+    mutating func heard(
+        _ vote: Vote, isFirst: Bool, knowing version: Int64, fromNonVoter server: ServerID
+    ) {
+        // The ids come from the network, so their number has a limit.
+        guard serverCount > 0, hasData[server] != nil || hasData.count < 512 else { return }
+        if vote.state != .looking || vote.zxid > .zero || vote.epoch > 0 {
+            hasData[server] = true
+        } else if !isFirst, version == 0 {
+            hasData[server] = false
+        }
     }
 
     /// Handles the vote of another voter; `isFirst` if it is the first on its link.
@@ -46,13 +79,16 @@ struct NewEnsemble {
     }
 
     /// When the passing of time alone can change the answer.
-    var deadline: Int64? { isPatienceOver ? nil : patienceEnds }
+    var deadline: Int64? { listensUntil ?? (isPatienceOver ? nil : patienceEnds) }
 
     /// Returns whether the ensemble is new, as far as this server can know.
     mutating func isConfirmed(_ membership: Membership, now: Int64) -> Bool {
+        if let listensUntil, now < listensUntil { return false }
+        listensUntil = nil
+        if let patienceEnds, now >= patienceEnds { isPatienceOver = true }
+        guard !hasData.values.contains(true), empty.union(hasData.keys).count >= serverCount
+        else { return false }
         if empty.isSuperset(of: membership.voters) { return true }
-        guard let patienceEnds, now >= patienceEnds else { return false }
-        isPatienceOver = true
-        return QuorumSystem(membership).contains(empty)
+        return patienceEnds != nil && isPatienceOver && QuorumSystem(membership).contains(empty)
     }
 }

@@ -169,6 +169,7 @@ extension Replica {
             load.countMax = Replica.outstandingMax(settings, membership)
             emit(.membershipCommitted(membership))
         case .note(let text, let isWarning): log(isWarning ? .warning : .info, text)
+        case .alarm(let text): log(.error, text)
         case .fatal(let code, let reason): fail(code, reason)
         default: performRequest(effect)
         }
