@@ -8,10 +8,16 @@ package struct PlaceProcedure: Procedure {
     let data: [UInt8]
     let acl: [ACL]
     let kind: ZnodeKind
+    /// The kind of a missing parent; those above it are containers.
+    let folderKind: ZnodeKind
     /// The path of the last request.
     private var place: Path
 
-    package init(_ path: Path, data: [UInt8], acl: [ACL], _ kind: ZnodeKind) {
+    package init(
+        _ path: Path, data: [UInt8], acl: [ACL], _ kind: ZnodeKind,
+        in folderKind: ZnodeKind = .container
+    ) {
+        self.folderKind = folderKind
         self.path = path
         self.place = path
         self.data = data
@@ -30,8 +36,9 @@ package struct PlaceProcedure: Procedure {
         case .failed(let code): return .fail(code, place)
         default: break
         }
-        if place != path { return .ask(.create(place, data: [], acl: acl, .container)) }
-        return .ask(.create(path, data: data, acl: acl, kind))
+        if place == path { return .ask(.create(path, data: data, acl: acl, kind)) }
+        let isFolder = place == path.parent
+        return .ask(.create(place, data: [], acl: acl, isFolder ? folderKind : .container))
     }
 }
 
@@ -134,16 +141,36 @@ package struct AbsenceProcedure: Procedure {
 }
 
 /// Enters a double barrier: waits until enough members are there.
+///
+/// The last member creates the znode `ready`. A member of kazoo deletes it as soon as it leaves. So the
+/// creation opens the barrier, also if the znode is gone again, and the watch precedes the entry.
 package struct EnterProcedure: Procedure {
+    private enum Phase {
+        case catchingUp
+        /// Looks for what an earlier round has left, and removes it.
+        case looking, tidying
+        case watching
+        case entering
+        case waiting
+        case opening
+        /// Looks whether kazoo has opened the barrier before, and then removes the second `ready`.
+        ///
+        /// Kazoo would take that znode for a member, and wait for its end.
+        case checking, withdrawing
+    }
+
     let folder: Path
     let own: Path
     let countMin: Int
     let acl: [ACL]
-    private var placing: PlaceProcedure?
-    /// Whether this member has removed what an earlier round may have left.
-    private var isPrepared = false
-    private var hasLooked = false
-    private var isOpening = false
+    private var phase = Phase.catchingUp
+    private var placing: PlaceProcedure
+    /// Whether the only watch of this member is for the creation of `ready`.
+    private var awaitsCreation = false
+    /// Whether a member has a name of kazoo, which has 32 digits.
+    private var hasKazoo = false
+    /// Twice the number of deletions in the folder before this member entered.
+    private var deletions: Int32 = 0
 
     static let ready: ByteString = "ready"
 
@@ -152,44 +179,61 @@ package struct EnterProcedure: Procedure {
         self.own = folder.appending(ByteString(id))
         self.countMin = countMin
         self.acl = acl
-        self.placing = PlaceProcedure(own, data: data, acl: acl, .ephemeral)
+        // Kazoo creates a missing folder only for its first round, so the folder must stay.
+        self.placing = PlaceProcedure(own, data: data, acl: acl, .ephemeral, in: .persistent)
     }
 
     package var undoing: [RecipeRequest] { [.delete(own)] }
 
     package mutating func next(_ reply: RecipeReply?, session: SessionID) -> ProcedureStep<Void> {
         let ready = folder.appending(Self.ready)
-        if !isPrepared {
-            switch reply {
-            // A server that lags behind may still show a round that has ended.
-            case nil: return .ask(.sync(folder))
-            case .done where !hasLooked:
-                hasLooked = true
+        if phase == .entering || phase == .opening {
+            let step = placing.next(reply, session: session)
+            guard case .done = step, phase == .entering || hasKazoo else { return step }
+            if phase == .opening {
+                phase = .checking
                 return .ask(.children(folder, watch: false))
-            // The last members of an earlier round have failed. The barrier would stay open.
-            case .children([Self.ready], _): return .ask(.delete(ready))
-            case .failed(let code) where code != .noNode: return .fail(code, folder)
-            default: isPrepared = true
             }
-            return next(nil, session: session)
+            phase = .waiting
+            return .ask(
+                awaitsCreation ? .children(folder, watch: false) : .exists(ready, watch: true))
         }
-        if placing != nil {
-            let step = placing?.next(reply, session: session)
-            guard case .done = step else { return step ?? .wait }
-            placing = nil
-            // The last member creates this znode.
-            return isOpening ? .done(()) : .ask(.exists(ready, watch: true))
+        if case .failed(let code) = reply, code != .noNode || phase == .waiting {
+            return .fail(code, folder)
         }
-        switch reply {
-        case .existence(.some): return .done(())
-        case .existence(nil): return .ask(.children(folder, watch: false))
-        case .children(let names, _):
+        if phase == .looking, case .children(_, let stat) = reply {
+            deletions = stat.cversion &- stat.numChildren
+        }
+        switch (phase, reply) {
+        // A server that lags behind may still show a round that has ended.
+        case (.catchingUp, nil): return .ask(.sync(folder))
+        case (.catchingUp, _):
+            phase = .looking
+            return .ask(.children(folder, watch: false))
+        // The last members of an earlier round have failed. The barrier would stay open.
+        case (.looking, .children([Self.ready], _)):
+            phase = .tidying
+            return .ask(.delete(ready))
+        case (.looking, _), (.tidying, _):
+            phase = .watching
+            return .ask(.exists(ready, watch: true))
+        case (.watching, _):
+            awaitsCreation = reply == .existence(nil)
+            phase = .entering
+            return placing.next(nil, session: session)
+        case (.checking, .children(_, let stat))
+        where stat.cversion &- stat.numChildren != deletions:
+            phase = .withdrawing
+            return .ask(.delete(ready))
+        case (.checking, _), (.withdrawing, _), (_, .existence(.some)): return .done(())
+        case (_, .existence(nil)): return .ask(.children(folder, watch: false))
+        case (_, .children(let names, _)):
             guard names.count(where: { $0 != Self.ready }) >= countMin else { return .wait }
-            isOpening = true
-            placing = PlaceProcedure(ready, data: [], acl: acl, .persistent)
-            return next(nil, session: session)
-        case .failed(let code): return .fail(code, folder)
-        default: return .ask(.exists(ready, watch: true))
+            phase = .opening
+            hasKazoo = names.contains { $0.count == 32 }
+            placing = PlaceProcedure(ready, data: [], acl: acl, .persistent, in: .persistent)
+            return placing.next(nil, session: session)
+        default: return awaitsCreation ? .done(()) : .ask(.exists(ready, watch: true))
         }
     }
 }

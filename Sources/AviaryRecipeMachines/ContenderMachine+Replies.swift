@@ -102,8 +102,9 @@ extension ContenderMachine {
     }
 
     private mutating func makeFolder(_ path: Path, _ context: inout Context) {
+        let kind = path == settings.folder ? settings.marker.folderKind : .container
         context.ask(
-            .create(path, data: [], acl: settings.acl, .container), for: .makeFolder(path),
+            .create(path, data: [], acl: settings.acl, kind), for: .makeFolder(path),
             isRepeatable: true)
     }
 
@@ -180,6 +181,7 @@ extension ContenderMachine {
         guard names.contains(own.name), let name = ContenderName(own.name) else {
             return rejoin(&context)
         }
+        guard !name.isAtEnd else { return end(.counterUsedUp, &context) }
         for other in names where other != own.name && other.bytes.starts(with: prefix.bytes) {
             if let extra = ContenderName(other) { sweep(extra, &context) }
         }

@@ -34,6 +34,13 @@ package enum ContenderMarker: CaseIterable, Sendable {
     /// Whether several contenders with this marker can hold the lock at the same time.
     package var isShared: Bool { self == .read || self == .kazooRead }
 
+    /// The kind of a new folder.
+    ///
+    /// Kazoo creates a missing folder only at its first attempt, so a container must not end under it.
+    var folderKind: ZnodeKind {
+        self == .kazooLock || self == .kazooRead ? .persistent : .container
+    }
+
     /// Returns the name that a client with this id gives its znode, without the number.
     ///
     /// The id must be a UUID: Curator expects one between `_c_` and the marker.
@@ -70,7 +77,7 @@ package struct ContenderName: Equatable, Sendable {
         }
         var found = marker(of: rest)
         var isNegative = false
-        // After 2,147,483,647 the server counts on from -2,147,483,648.
+        // A server can give negative numbers at the end of its counter.
         if found == nil, rest.last == UInt8(ascii: "-") {
             found = marker(of: rest.dropLast())
             isNegative = true
@@ -83,7 +90,10 @@ package struct ContenderName: Equatable, Sendable {
         self.number = number
     }
 
-    /// Whether this contender came before `other`, also when the numbers have wrapped around.
+    /// Whether the number is from the end of the counter, so that other contenders can have it too.
+    var isAtEnd: Bool { number == .max || number < 0 }
+
+    /// Whether this contender came before `other`, also if one of the numbers has overflowed.
     package func isBefore(_ other: ContenderName) -> Bool { number &- other.number < 0 }
 
     /// Returns the contender that this one must wait for, or nil if it is its turn.

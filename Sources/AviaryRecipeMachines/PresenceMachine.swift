@@ -34,6 +34,7 @@ package struct PresenceMachine: RecipeMachine {
     private let path: Path
     private var data: [UInt8]
     private let acl: [ACL]
+    private let folderKind: ZnodeKind
     private var placing: PlaceProcedure
     private var isPresent = false
     private var isLeaving = false
@@ -47,11 +48,14 @@ package struct PresenceMachine: RecipeMachine {
     private var isStale = false
 
     /// Creates the presence at `path`, which has not begun.
-    package init(path: Path, data: [UInt8], acl: [ACL]) {
+    ///
+    /// A missing parent gets `folderKind`.
+    package init(path: Path, data: [UInt8], acl: [ACL], folderKind: ZnodeKind = .container) {
+        self.folderKind = folderKind
         self.path = path
         self.data = data
         self.acl = acl
-        self.placing = PlaceProcedure(path, data: data, acl: acl, .ephemeral)
+        self.placing = PlaceProcedure(path, data: data, acl: acl, .ephemeral, in: folderKind)
     }
 
     package var nextDeadline: Int64? { resumeAt }
@@ -85,7 +89,7 @@ package struct PresenceMachine: RecipeMachine {
     }
 
     private mutating func place(_ context: inout Context) {
-        placing = PlaceProcedure(path, data: data, acl: acl, .ephemeral)
+        placing = PlaceProcedure(path, data: data, acl: acl, .ephemeral, in: folderKind)
         goOn(nil, &context)
     }
 
@@ -95,7 +99,7 @@ package struct PresenceMachine: RecipeMachine {
         case .ask(let request): context.ask(request, for: .place, isRepeatable: true)
         case .fail(let code, let path): end(.refused(code, path), &context)
         case .done: identify(&context)
-        case .wait, .commit: preconditionFailure("a znode is created without a wait")
+        case .wait, .commit, .giveUp: preconditionFailure("a znode is created without a wait")
         }
     }
 

@@ -30,4 +30,6 @@ package enum ProcedureStep<Outcome: Sendable>: Sendable {
     case commit([RecipeChange])
     case done(Outcome)
     case fail(ErrorCode, Path)
+    /// End without a result, although the ensemble has refused nothing.
+    case giveUp(RecipeEnd)
 }

@@ -103,6 +103,7 @@ package struct ProcedureMachine<Steps: Procedure>: RecipeMachine {
             context.report(.done(outcome))
             finishIfTidy(&context)
         case .fail(let code, let path): giveUp(.refused(code, path), &context)
+        case .giveUp(let reason): giveUp(reason, &context)
         }
     }
 

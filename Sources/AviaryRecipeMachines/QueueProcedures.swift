@@ -10,23 +10,39 @@ package struct PutProcedure: Procedure {
     let prefix: ByteString
     let data: [UInt8]
     let acl: [ACL]
+    let folderKind: ZnodeKind
     private var placing: PlaceProcedure?
+    private var isCounterChecked = false
 
-    package init(folder: Path, prefix: ByteString, data: [UInt8], acl: [ACL]) {
+    package init(
+        folder: Path, prefix: ByteString, data: [UInt8], acl: [ACL],
+        folderKind: ZnodeKind = .container
+    ) {
         self.folder = folder
         self.prefix = prefix
         self.data = data
         self.acl = acl
+        self.folderKind = folderKind
     }
 
     package mutating func next(_ reply: RecipeReply?, session: SessionID) -> ProcedureStep<Void> {
-        if placing != nil {
+        if !isCounterChecked {
+            guard let reply else { return .ask(.exists(folder, watch: false)) }
+            // A client that may not read the queue may still be allowed to put items.
+            if case .failed(let code) = reply, code != .noAuth { return .fail(code, folder) }
+            if case .existence(let stat?) = reply,
+                SequenceCounter.next(of: stat) >= SequenceCounter.queueMax
+            {
+                return .giveUp(.counterUsedUp)
+            }
+            isCounterChecked = true
+        } else if placing != nil {
             let step = placing?.next(reply, session: session)
             if case .done = step { placing = nil } else if let step { return step }
         } else if case .committed = reply {
             return .done(())
         } else if reply == .failed(.noNode) {
-            var placing = PlaceProcedure(folder, data: [], acl: acl, .container)
+            var placing = PlaceProcedure(folder, data: [], acl: acl, folderKind)
             defer { self.placing = placing }
             return placing.next(nil, session: session)
         } else if case .failed(let code) = reply {
@@ -42,6 +58,7 @@ package struct TakeProcedure: Procedure {
     let folder: Path
     let prefix: ByteString
     let acl: [ACL]
+    let folderKind: ZnodeKind
     private var placing: PlaceProcedure?
     /// The items of the last list that may still be there, the last one first.
     private var items: [ByteString] = []
@@ -52,7 +69,8 @@ package struct TakeProcedure: Procedure {
     /// A server that lags behind may not know the first item yet.
     private var isCaughtUp = false
 
-    package init(folder: Path, prefix: ByteString, acl: [ACL]) {
+    package init(folder: Path, prefix: ByteString, acl: [ACL], folderKind: ZnodeKind = .container) {
+        self.folderKind = folderKind
         self.folder = folder
         self.prefix = prefix
         self.acl = acl
@@ -71,8 +89,11 @@ package struct TakeProcedure: Procedure {
         }
         switch reply {
         case .children(let names, _):
-            items = names.filter { $0.bytes.starts(with: prefix.bytes) }.sorted(by: >)
+            let all = names.filter { $0.bytes.starts(with: prefix.bytes) }
+            // The next item can get the same name. A deletion could then hit an item that was not read.
+            items = all.filter { !SequenceCounter.isAtEnd(item: $0) }.sorted(by: >)
             if !items.isEmpty { return tryNext() }
+            if !all.isEmpty { return .giveUp(.counterUsedUp) }
             if isWatching { return .wait }
             isWatching = true
             return .ask(.children(folder, watch: true))
@@ -88,7 +109,7 @@ package struct TakeProcedure: Procedure {
             return .done(item?.data ?? [])
         case .failed(.noNode) where items.isEmpty && item == nil:
             // The queue itself does not exist.
-            placing = PlaceProcedure(folder, data: [], acl: acl, .container)
+            placing = PlaceProcedure(folder, data: [], acl: acl, folderKind)
             return next(nil, session: session)
         case .failed(.noNode), .failed(.badVersion):
             // Another client was faster.

@@ -17,4 +17,6 @@ package enum RecipeEnd: Equatable, Sendable {
     case refused(ErrorCode, Path)
     /// The recipe ended before it knew whether its last change has happened.
     case uncertain
+    /// The sequence counter of the recipe's znode is at its end.
+    case counterUsedUp
 }

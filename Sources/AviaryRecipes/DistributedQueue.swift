@@ -35,13 +35,17 @@ public struct DistributedQueue: Sendable {
         self.acl = acl
     }
 
+    /// Kazoo creates a missing folder only at its first call, so the folder must stay.
+    private var folderKind: ZnodeKind { names == .kazoo ? .persistent : .container }
+
     /// Appends an item.
     ///
     /// Throws `uncertain` if the limit, a cancellation or the end of the session leaves open whether
     /// this has happened.
     public func put(_ item: [UInt8], within limit: Duration? = nil) async throws(RecipeError) {
         let prefix: ByteString = names == .curator ? "qn-" : "entry-100-"
-        let steps = PutProcedure(folder: path, prefix: prefix, data: item, acl: acl)
+        let steps = PutProcedure(
+            folder: path, prefix: prefix, data: item, acl: acl, folderKind: folderKind)
         try await client.perform(steps, at: path, within: limit)
     }
 
@@ -51,7 +55,7 @@ public struct DistributedQueue: Sendable {
     /// Throws `uncertain` if the client has lost its connection and may have removed an item.
     public func take(within limit: Duration? = nil) async throws(RecipeError) -> [UInt8] {
         let prefix: ByteString = names == .curator ? "qn-" : "entry-"
-        let steps = TakeProcedure(folder: path, prefix: prefix, acl: acl)
+        let steps = TakeProcedure(folder: path, prefix: prefix, acl: acl, folderKind: folderKind)
         return try await client.perform(steps, at: path, within: limit)
     }
 }

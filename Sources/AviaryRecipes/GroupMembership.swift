@@ -63,7 +63,9 @@ public struct GroupMembership: Sendable {
         }
         guard data.isEmpty else { throw RecipeError(.refused(.badArguments), path) }
         let znode = try path.child(RandomID.next() + GroupNames.kazooMark)
-        return try await Presence.begin(client, znode, data: Array(name.utf8), acl: acl)
+        // Kazoo creates a missing folder only at its first call, so the folder must stay.
+        return try await Presence.begin(
+            client, znode, data: Array(name.utf8), acl: acl, folderKind: .persistent)
     }
 
     /// The members in the order of their names, now and after each change.
@@ -111,12 +113,14 @@ public final class Presence: Sendable {
     }
 
     static func begin(
-        _ client: ZooKeeperClient, _ path: Path, data: [UInt8], acl: [ACL]
+        _ client: ZooKeeperClient, _ path: Path, data: [UInt8], acl: [ACL],
+        folderKind: ZnodeKind = .container
     ) async throws(RecipeError) -> Presence {
         let driver = RecipeDriver<PresenceMachine>(client)
         let presence = Presence(path, driver)
         let start = Once<RecipeError?>()
-        driver.start(PresenceMachine(path: path, data: data, acl: acl)) { report in
+        let machine = PresenceMachine(path: path, data: data, acl: acl, folderKind: folderKind)
+        driver.start(machine) { report in
             switch report {
             case .present: start.set(nil)
             case .left: presence.end.set(nil)

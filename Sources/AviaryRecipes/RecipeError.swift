@@ -23,6 +23,10 @@ public struct RecipeError: Error, Equatable, Sendable {
         case refused(ErrorCode)
         /// The call ended before the client knew whether its change has happened.
         case uncertain
+        /// The znode has had two billion children, so the numbers of new ones no longer give an order.
+        ///
+        /// Delete the znode when no client uses it. The next call creates it again.
+        case counterUsedUp
     }
 
     /// The kind of the failure.
@@ -47,6 +51,9 @@ public struct RecipeError: Error, Equatable, Sendable {
             case .sessionEnded(.closed): "the client has closed the session"
             case .sessionEnded(.authFailed): "a server has rejected the credentials"
             case .uncertain: "the connection was lost, and the change may have happened"
+            case .counterUsedUp:
+                "the sequence counter of \(path) is used up, so new children have no order. Delete "
+                    + "that znode when it is empty: 'aviary cli delete \(path)'"
             case .refused(let error): "the ensemble refused the request: \(error.text)"
             }
     }
@@ -69,6 +76,7 @@ public struct RecipeError: Error, Equatable, Sendable {
         case .unreachable: self.init(.unreachable, path)
         case .cancelled: self.init(.cancelled, path)
         case .uncertain: self.init(.uncertain, path)
+        case .counterUsedUp: self.init(.counterUsedUp, path)
         case .silence: self.init(.silence, path)
         case .removed: self.init(.removed, path)
         case .session(let end): self.init(.sessionEnded(end), path)

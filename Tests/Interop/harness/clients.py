@@ -76,3 +76,4 @@ class CuratorLock(Lock):
     """Kazoo's lock with the names of Curator's, so that both exclude each other."""
     _NODE_NAME = "-lock-"
     _EXCLUDE_NAMES = ["-lock-"]  # noqa: RUF012 (kazoo's own form)
+    assured_path = property(lambda _self: False, lambda _self, _value: None)
