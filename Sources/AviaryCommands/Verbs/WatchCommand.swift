@@ -11,7 +11,7 @@ struct WatchCommand: AsyncParsableCommand {
             The command finds the znode in AVIARY_PATH, what has happened (created, changed or \
             deleted) in AVIARY_EVENT, and the servers in ZOOKEEPER_CONNECT. Commands run one after the \
             other. If a znode changes several times while one runs, the next one gets the newest data. \
-            Ctrl-C ends the watch.
+            A deletion runs the command too, with empty input. Ctrl-C ends the watch.
             """)
 
     @Argument(help: "The znode, such as /app/config. It need not exist yet.")

@@ -247,7 +247,11 @@ package struct LocalProcess {
             guard result == ETXTBSY else { break }
             usleep(10_000)
         }
-        return (pid, result)
+        guard result == ENOEXEC, sharesTerminal, binary != "/bin/sh" else { return (pid, result) }
+        // A script without '#!' is for the shell, as with `execvp`.
+        return spawn(
+            "/bin/sh", ["-c", #"exec "$0" "$@""#, binary] + arguments, adding: entries, inherited,
+            sharesTerminal: true, resetting: more, group: group)
     }
 
     /// The descriptors, besides the first three, that a program started now would inherit.
