@@ -54,6 +54,10 @@ enum CommandTable {
         guard let name = words.first else { return }
         guard let command = command(name) else { throw unknown(name) }
         let arguments = try Arguments(words.dropFirst(), rules: command.options)
-        try await command.run(arguments, in: shell)
+        do throws(CommandFailure) {
+            try await command.run(arguments, in: shell)
+        } catch {
+            throw await shell.explained(error)
+        }
     }
 }

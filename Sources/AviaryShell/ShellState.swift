@@ -1,4 +1,5 @@
 import AviaryClient
+import AviaryRecords
 import NIOConcurrencyHelpers
 
 /// The state of a running shell: the session, the history and the settings.
@@ -111,6 +112,21 @@ final class ShellState {
             case .state, .noServerReached: break
             }
         }
+    }
+
+    /// Adds a line to the failure of a command if its cause is a chroot that does not exist.
+    func explained(_ failure: CommandFailure) async -> CommandFailure {
+        guard failure.message.hasPrefix(CommandFailure.noNodeText), let session,
+            let addresses = try? ConnectString(servers), addresses.chroot != .none
+        else { return failure }
+        do throws(ZooKeeperError) {
+            guard try await session.exists("/", watch: .none) == nil else { return failure }
+        } catch {
+            return failure
+        }
+        return CommandFailure(
+            "\(failure.message)\naviary: \(addresses.missingChrootText)", exitCode: failure.exitCode
+        )
     }
 
     /// Ends the session, which deletes its ephemeral znodes.

@@ -122,6 +122,52 @@ public struct ConnectString: Equatable, Sendable {
     }
 }
 
+extension ConnectString {
+    /// Parses the addresses of servers that a command must ask one by one.
+    ///
+    /// Such a command concerns the whole ensemble, so a chroot is a mistake.
+    package static func eachServer(in text: String) throws(ZooKeeperError) -> [ServerAddress] {
+        let parsed = try ConnectString(text)
+        guard parsed.service == nil else {
+            throw ZooKeeperError(
+                .badArguments,
+                "each server must be asked, so name them instead of dns-srv://: HOST:PORT,HOST:PORT"
+            )
+        }
+        guard parsed.chroot == .none else {
+            let meant = parsed.withOneChroot ?? parsed
+            throw ZooKeeperError(
+                .badArguments,
+                "\(meant.chroot.path) at the end of the addresses is for applications. Leave it out "
+                    + "here: \(ConnectString(servers: meant.servers))")
+        }
+        return parsed.servers
+    }
+
+    /// What to tell a user if the znode of the chroot does not exist.
+    package var missingChrootText: String {
+        let start = "there is no znode \(chroot.path), which the address names."
+        if let meant = withOneChroot {
+            return "\(start) Write the path only once, after the last server: \(meant)"
+        }
+        var whole = self
+        whole.chroot = .none
+        return "\(start) Create it: 'aviary cli -server \(whole) create \(chroot.path)'"
+    }
+
+    /// What the user means by `a:2181/app,b:2181/app`; nil for other forms.
+    ///
+    /// All clients read that as one server with a long chroot. Kafka even creates that znode, so the
+    /// form is not refused.
+    private var withOneChroot: ConnectString? {
+        let parts = description.split(separator: ",").map { try? ConnectString(String($0)) }
+        let chroots = parts.compactMap { $0?.chroot }.filter { $0 != .none }
+        guard chroot.path.description.contains(","), !parts.contains(nil), let first = chroots.first
+        else { return nil }
+        return ConnectString(servers: parts.flatMap { $0?.servers ?? [] }, chroot: first)
+    }
+}
+
 extension ConnectString: CustomStringConvertible {
     /// The text that `init(_:)` parses.
     public var description: String {

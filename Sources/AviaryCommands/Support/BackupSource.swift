@@ -4,6 +4,7 @@ import AviaryRecords
 import Backups
 import Configuration
 import ServerHosts
+import ServerProbes
 import Specs
 import Storage
 
@@ -49,7 +50,13 @@ struct BackupSource: ParsableArguments {
     func find() async throws -> ObservedEnsemble {
         if let config { return try BackupSource.ensemble(of: config) }
         if let server {
-            let existing = ExistingServers(sources: [server], credential: credential)
+            let existing = ExistingServers(
+                sources: [server], credential: credential, areAddresses: true)
+            if let alone = try existing.standalone() {
+                throw Complaint(
+                    "the server at \(alone.text) is standalone, and no observer can follow it. Copy "
+                        + "its data directory instead: cp -a")
+            }
             var found = try BackupSource.ensemble(
                 try await existing.imported(as: "backup").spec, server)
             // A server does not tell its clients how the servers know each other.

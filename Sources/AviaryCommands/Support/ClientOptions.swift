@@ -40,7 +40,7 @@ struct ClientOptions: ParsableArguments {
                 throw Complaint("name the servers or an ensemble, not both", .misused)
             }
             do { return try ConnectString(server) } catch {
-                throw Complaint(error.description, .misused)
+                throw Complaint(error.message, .misused)
             }
         }
         let home = ensemble.place.home
@@ -116,7 +116,7 @@ struct ClientOptions: ParsableArguments {
     /// Returns a complaint if the znode that the addresses name does not exist.
     ///
     /// All requests would fail, and their errors name other znodes.
-    private static func missingChroot(
+    static func missingChroot(
         of addresses: ConnectString, _ client: ZooKeeperClient
     ) async -> Complaint? {
         guard addresses.chroot != .none else { return nil }
@@ -129,12 +129,7 @@ struct ClientOptions: ParsableArguments {
             // The check only improves a message. The verb deals with errors of its own requests.
             return nil
         }
-        let path = addresses.chroot.absolute(.root)
-        var servers = addresses
-        servers.chroot = .none
-        return Complaint(
-            "there is no znode \(path), which the address names. Create it: 'aviary cli -server "
-                + "\(servers) create \(path)'")
+        return Complaint(addresses.missingChrootText)
     }
 
     /// Returns what a failed request means for the user.

@@ -52,6 +52,10 @@ struct ZnodeWatch {
                     }
                     isFirst = false
                     begin()
+                    // The watch goes on, because another program may create the znode.
+                    if let missing = await ClientOptions.missingChroot(of: addresses, client) {
+                        Program.note("aviary: \(missing)")
+                    }
                 }
                 guard try await follow(client, handle) else { return await client.close() }
             } catch let error as ZooKeeperError {

@@ -4,12 +4,15 @@ import AviaryRecords
 // The messages for failed requests. They are those of zkCli, because scripts search for them.
 
 extension CommandFailure {
+    /// The start of the message for a missing znode.
+    static let noNodeText = "Node does not exist: "
+
     /// Creates the failure of a command from the error of its request.
     init(_ error: ZooKeeperError) {
         let path = error.path.map(\.description) ?? "null"
         let text: String
         switch error.code {
-        case .noNode: text = "Node does not exist: \(path)"
+        case .noNode: text = Self.noNodeText + path
         case .nodeExists: text = "Node already exists: \(path)"
         case .notEmpty: text = "Node not empty: \(path)"
         case .noChildrenForEphemerals: text = "Ephemerals cannot have children: \(path)"
