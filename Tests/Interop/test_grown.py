@@ -154,6 +154,11 @@ def test_growth_does_not_change_the_pods(tmp_path: pathlib.Path) -> None:
     assert templates[0] == templates[1]
 
 
+def test_observers_count_for_a_new_ensemble(make_ensemble: Callable) -> None:
+    assert f'{COUNT}: "3"' in render("compose")
+    make_ensemble(4, observers=(4,), config={"aviary.serverCount": 4}).start().wait_ready()
+
+
 @pytest.mark.parametrize(("first", "count", "form"), [(1, 3, "rendered"), (3, 5, "rendered"), (1, 3, "compose"), (3, 5, "compose")])
 def test_first_servers_with_lost_volumes_join_again(pods: Callable[..., Pods], first: int, count: int, form: str) -> None:
     grown = pods(first, count, form)
