@@ -7,9 +7,8 @@ import Crypto
 
 /// The keys and certificates of a JKS file.
 struct JavaKeyStore {
-    /// The first private key in PKCS #8, and its certificate chain.
-    private(set) var privateKey: [UInt8]?
-    private(set) var chain: [[UInt8]] = []
+    /// The private keys in PKCS #8, each with its certificate chain.
+    private(set) var entries: [(key: [UInt8], chain: [[UInt8]])] = []
     /// The trusted certificates, including the certificate of each key.
     private(set) var trusted: [[UInt8]] = []
 
@@ -49,9 +48,12 @@ struct JavaKeyStore {
                     certificates.append(try reader.certificate(version))
                 }
                 if let own = certificates.first { trusted.append(own) }
-                guard privateKey == nil else { continue }
-                privateKey = try JavaKeyStore.reveal(Array(hidden), secret)
-                chain = certificates
+                do throws(Problem) {
+                    entries.append((try JavaKeyStore.reveal(Array(hidden), secret), certificates))
+                } catch {
+                    // Further keys may have passwords of their own.
+                    if entries.isEmpty { throw error }
+                }
             case 2: trusted.append(try reader.certificate(version))
             default: throw Problem(description: "holds an entry of unknown kind \(kind)")
             }

@@ -1,9 +1,9 @@
 /// Prepares text from clients for the log.
-enum LogText {
+package enum LogText {
     private static let lengthMax = 200
 
     /// Returns one line of printable characters, shortened if necessary.
-    static func short(_ text: String) -> String {
+    package static func short(_ text: String) -> String {
         let letters = text.unicodeScalars.prefix(lengthMax).map { scalar in
             scalar.properties.generalCategory == .control
                 || scalar.properties.generalCategory == .lineSeparator

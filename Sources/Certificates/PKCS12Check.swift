@@ -4,8 +4,7 @@ import NIOSSL
 import SwiftASN1
 import X509
 
-/// Checks a PKCS #12 file: whether one of its certificates belongs to its key, and which
-/// certificates are trusted.
+/// Reads a PKCS #12 file: which certificates belong to its keys, and which are trusted.
 ///
 /// The TLS library reads such files only for a key, and ends the process if no certificate belongs
 /// to the key. Two detours avoid that. The library can read the key alone, as a PEM file. And it
@@ -14,8 +13,11 @@ import X509
 struct PKCS12Check {
     private let contents: PKCS12Contents
     private let password: String
+    /// The name of the file, for the command that converts it.
+    private let path: String
 
-    init(_ contents: PKCS12Contents, password: String) {
+    init(_ contents: PKCS12Contents, password: String, path: String = "FILE") {
+        self.path = path
         self.contents = contents
         self.password = password
     }
@@ -25,17 +27,73 @@ struct PKCS12Check {
     /// The library accepts only ASCII passwords for keys.
     private var hasPlainPassword: Bool { password.utf8.allSatisfy { $0 < 0x80 } }
 
-    /// Throws if the file would make the library end the process.
-    func run() throws {
-        // The library cannot read the key with such a password, so the check would refuse a valid
-        // file.
-        guard hasPlainPassword else { return }
-        guard let key = try contents.keys.last.map(privateKey) else { return }
-        guard try certificates().contains(where: { belongs($0, to: key) }) else {
+    /// Returns the key that Java would use, with its certificate and the issuers of that.
+    ///
+    /// Other certificates of the file, such as trusted ones, are not part of the chain.
+    func identity(of file: [UInt8], now: Int64) throws -> TLSIdentity {
+        let keys: [NIOSSLPrivateKey], all: [NIOSSLCertificate]
+        if hasPlainPassword {
+            keys = contents.keys.compactMap { try? privateKey($0) }
+            guard !keys.isEmpty else { throw unreadable }
+            all = try certificates()
+        } else {
+            // With such a password, the library reads a key only from the whole file.
+            guard let bundle = try? NIOSSLPKCS12Bundle(buffer: file, passphrase: password.utf8)
+            else { throw unreadable }
+            (keys, all) = ([bundle.privateKey], bundle.certificateChain)
+        }
+        let entries = keys.flatMap { key in
+            all.filter { belongs($0, to: key) }.map { TLSIdentity(key: key, chain: [$0]) }
+        }
+        guard var own = TLSIdentity.choose(entries, now: now) else {
             throw PKCS12Contents.Problem(
                 description: "holds a private key and certificates of other keys; 'openssl pkcs12 "
                     + "-export -inkey KEY -in CERT' makes a file of a key and its certificate")
         }
+        while let last = own.chain.last {
+            let issuers = try PKCS12Check.issuers(of: last, among: all)
+                .filter { !own.chain.contains($0) }
+            guard let next = issuers.first(where: { $0.isValid(at: now) }) ?? issuers.first else {
+                break
+            }
+            own.chain.append(next)
+        }
+        return own
+    }
+
+    /// The problem with a part that the library cannot decrypt.
+    private var unreadable: PKCS12Contents.Problem {
+        PKCS12Contents.Problem(
+            description: "cannot be decrypted. Check the password. If it is right, the encryption "
+                + "is not supported (such as PBEWithHmacSHA512AndAES_256), or the key is not RSA, "
+                + "EC or Ed25519. This converts the encryption: 'keytool -importkeystore "
+                + "-srckeystore \(path) -destkeystore \(path).jks -deststoretype JKS'")
+    }
+
+    /// Returns the certificates that may have issued one; none for a root.
+    private static func issuers(
+        of certificate: NIOSSLCertificate, among all: [NIOSSLCertificate]
+    ) throws -> [NIOSSLCertificate] {
+        let issued = try certificate.toDERBytes()
+        guard !hasSigned(issued, issued), let own = names(in: issued) else { return [] }
+        let signers = try all.filter { hasSigned(try $0.toDERBytes(), issued) }
+        guard signers.isEmpty, own.issuer != own.subject else { return signers }
+        // Some signatures cannot be verified here, such as RSASSA-PSS. Then the name decides.
+        return try all.filter { names(in: try $0.toDERBytes())?.subject == own.issuer }
+    }
+
+    /// Returns the two names in a certificate, as DER.
+    private static func names(in certificate: [UInt8]) -> (issuer: [UInt8], subject: [UInt8])? {
+        var outer = DERReader(certificate[...])
+        guard var body = outer.take(0x30)?.reader, var fields = body.take(0x30)?.reader else {
+            return nil
+        }
+        // The fields: an optional version, serial number, signature, issuer, validity, subject.
+        _ = fields.take(0xa0)
+        guard fields.take(0x02) != nil, fields.take(0x30) != nil, let issuer = fields.take(0x30),
+            fields.take(0x30) != nil, let subject = fields.take(0x30)
+        else { return nil }
+        return (Array(issuer.whole), Array(subject.whole))
     }
 
     /// Returns the certificates that are trusted according to the file.
@@ -52,7 +110,8 @@ struct PKCS12Check {
         }
         var rest = try certificates().map { try $0.toDERBytes() }
         var owned: [[UInt8]] = []
-        for key in try contents.keys.map(privateKey) {
+        for stored in contents.keys {
+            guard let key = try? privateKey(stored) else { throw unreadable }
             let own = try rest.firstIndex {
                 belongs(try NIOSSLCertificate(bytes: $0, format: .der), to: key)
             }
@@ -106,7 +165,8 @@ struct PKCS12Check {
     private func certificates() throws -> [NIOSSLCertificate] {
         let plain = try contents.certificates.map { try NIOSSLCertificate(bytes: $0, format: .der) }
         guard !contents.encryptedSafes.isEmpty else { return plain }
-        let bundle = try NIOSSLPKCS12Bundle(buffer: carrier, passphrase: password.utf8)
+        guard let bundle = try? NIOSSLPKCS12Bundle(buffer: carrier, passphrase: password.utf8)
+        else { throw unreadable }
         // The first certificate belongs to the key that was created for this file.
         return plain + bundle.certificateChain.dropFirst()
     }

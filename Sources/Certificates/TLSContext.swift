@@ -25,6 +25,8 @@ package final class TLSContext: Sendable {
         var trust: CertificateTrust?
         /// The certificate that this side shows.
         var own: NIOSSLCertificate?
+        /// When the key store must be read again, because another of its keys may then count.
+        var replacedAfter: Int64?
     }
 
     /// The settings of the port.
@@ -107,14 +109,20 @@ package final class TLSContext: Sendable {
     /// Returns whether they had, or the problem for the log.
     package func reloadIfChanged() -> Result<Bool, TLSProblem> {
         let times = TLSContext.times(settings)
-        guard state.withLockedValue({ $0.seen != times }) else { return .success(false) }
+        let isDue = state.withLockedValue {
+            $0.seen != times || TLSIdentity.now > $0.contexts.replacedAfter ?? .max
+        }
+        guard isDue else { return .success(false) }
         do throws(TLSProblem) {
             let contexts = try TLSContext.make(settings, prefix, fileSystem)
             state.withLockedValue { $0 = State(contexts: contexts, seen: times) }
             return .success(true)
         } catch {
             // The same files are reported only once, because they may be half written.
-            state.withLockedValue { $0.seen = times }
+            state.withLockedValue {
+                $0.seen = times
+                $0.contexts.replacedAfter = nil
+            }
             return .failure(error)
         }
     }
@@ -139,6 +147,7 @@ package final class TLSContext: Sendable {
         var accepting = TLSConfiguration.makeServerConfiguration(
             certificateChain: own.chain.map { .certificate($0) }, privateKey: .privateKey(own.key))
         accepting.minimumTLSVersion = .tlsv12
+        accepting.acceptKeysOfJava()
         try TLSVersions.choose(settings, prefix, &accepting)
         var trust: CertificateTrust?
         if settings.trustStore.location != nil || settings.peerCertificate == .need {
@@ -163,7 +172,7 @@ package final class TLSContext: Sendable {
             return Contexts(
                 accepting: try NIOSSLContext(configuration: accepting),
                 dialing: try NIOSSLContext(configuration: dialing), trust: trust,
-                own: own.chain.first)
+                own: own.chain.first, replacedAfter: own.replacedAfter)
         } catch {
             throw TLSProblem("\(prefix)keyStore and \(prefix)trustStore: \(error)")
         }

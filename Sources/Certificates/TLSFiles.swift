@@ -16,24 +16,18 @@ enum TLSFiles {
     /// Returns the server's own key and its certificate chain.
     static func identity(
         _ store: TLSSettings.Store, _ key: String, in fileSystem: any FileSystem
-    ) throws(TLSProblem) -> (key: NIOSSLPrivateKey, chain: [NIOSSLCertificate]) {
+    ) throws(TLSProblem) -> TLSIdentity {
         let (path, bytes, password) = try read(store, key, in: fileSystem)
         do {
             if JavaKeyStore.isOne(bytes) {
-                let keys = try JavaKeyStore(bytes, password: password)
-                guard let own = keys.privateKey else { throw TLSProblem("holds no private key") }
-                return (
-                    try NIOSSLPrivateKey(bytes: own, format: .der),
-                    try keys.chain.map { try NIOSSLCertificate(bytes: $0, format: .der) }
-                )
+                return try identity(JavaKeyStore(bytes, password: password))
             }
             if isPKCS12(bytes, store) {
                 let contents = try PKCS12Contents(bytes)
                 try contents.check()
                 try contents.checkMark(password)
-                try PKCS12Check(contents, password: password).run()
-                let bundle = try NIOSSLPKCS12Bundle(buffer: bytes, passphrase: password.utf8)
-                return (bundle.privateKey, bundle.certificateChain)
+                return try PKCS12Check(contents, password: password, path: path)
+                    .identity(of: bytes, now: TLSIdentity.now)
             }
             guard password.utf8.allSatisfy({ $0 < 0x80 }) else {
                 throw TLSProblem("the password of a PEM file can only be ASCII")
@@ -42,10 +36,22 @@ enum TLSFiles {
             let own = try NIOSSLPrivateKey(bytes: text, format: .pem) { setter in
                 setter(password.utf8)
             }
-            return (own, try NIOSSLCertificate.fromPEMBytes(text))
+            return TLSIdentity(key: own, chain: try NIOSSLCertificate.fromPEMBytes(text))
         } catch {
             throw TLSProblem("\(key)=\(path): \(error)")
         }
+    }
+
+    private static func identity(_ store: JavaKeyStore) throws -> TLSIdentity {
+        let entries = store.entries.compactMap { entry in
+            try? TLSIdentity(
+                key: NIOSSLPrivateKey(bytes: entry.key, format: .der),
+                chain: entry.chain.map { try NIOSSLCertificate(bytes: $0, format: .der) })
+        }
+        guard let own = TLSIdentity.choose(entries, now: TLSIdentity.now) else {
+            throw TLSProblem("holds no private key of a supported kind: RSA, EC or Ed25519")
+        }
+        return own
     }
 
     /// Returns the certificates of the trust store.
@@ -65,7 +71,7 @@ enum TLSFiles {
                         try NIOSSLCertificate(bytes: $0, format: .der)
                     }
                 } else {
-                    try trusted(PKCS12Contents(bytes), password)
+                    try trusted(PKCS12Contents(bytes), password, path)
                 }
             guard !certificates.isEmpty else {
                 throw TLSProblem(
@@ -79,10 +85,10 @@ enum TLSFiles {
     }
 
     private static func trusted(
-        _ contents: PKCS12Contents, _ password: String
+        _ contents: PKCS12Contents, _ password: String, _ path: String
     ) throws -> [NIOSSLCertificate] {
         try contents.checkMark(password)
-        return try PKCS12Check(contents, password: password).trusted()
+        return try PKCS12Check(contents, password: password, path: path).trusted()
     }
 
     /// Returns the text of a PEM file without the marks of editors.

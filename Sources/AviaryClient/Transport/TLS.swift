@@ -67,6 +67,7 @@ extension ZooKeeperClient {
                 settings.minimumTLSVersion = .tlsv12
                 if !verifiesHost { settings.certificateVerification = .noHostnameVerification }
             }
+            settings.acceptFurtherKeys()
             var trust = trust
             if let trusted {
                 let certificates = try trusted.certificates()
@@ -90,6 +91,21 @@ extension ZooKeeperClient {
                         + "(\(error))")
             }
         }
+    }
+}
+
+extension TLSConfiguration {
+    /// Accepts the library's default kinds of keys from a server, and P-521 and Ed25519.
+    ///
+    /// Servers have the same lists, in the module `Certificates`.
+    fileprivate mutating func acceptFurtherKeys() {
+        verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384,
+            .rsaPssRsaeSha384, .rsaPkcs1Sha384, .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512,
+            .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
+        ]
+        // TLS 1.2 accepts a key only if its curve is in this list, too.
+        curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
     }
 }
 
