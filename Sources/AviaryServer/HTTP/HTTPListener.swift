@@ -58,6 +58,7 @@ final class HTTPListener: Sendable {
 
     private func bind(_ address: String, _ port: UInt16) -> EventLoopFuture<any Channel> {
         ServerBootstrap(group: loop)
+            .pausingWithoutDescriptors()
             .serverChannelOption(.backlog, value: 128)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -73,7 +74,9 @@ final class HTTPListener: Sendable {
         channel.closeFuture.whenComplete { [connectionCount] _ in
             connectionCount.withLockedValue { $0 -= 1 }
         }
-        guard count <= HTTPListener.probeCountMax else { return channel.close() }
+        guard count <= HTTPListener.probeCountMax, OpenFiles(channel).allows(.http) else {
+            return channel.close()
+        }
         return channel.eventLoop.makeCompletedFuture {
             let pipeline = channel.pipeline.syncOperations
             try security?.accepted(channel)

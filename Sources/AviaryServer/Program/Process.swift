@@ -29,6 +29,15 @@ enum ServerProcess {
         unsafe setrlimit(resource, &limit)
     }
 
+    /// Keeps SIGHUP from ending a server that has no terminal.
+    ///
+    /// Tools send it to a service after they have rotated its log. With a terminal, it says that the
+    /// user has left.
+    static func outliveHangups() {
+        let terminal = unsafe open("/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)
+        if terminal >= 0 { close(terminal) } else { signal(SIGHUP, SIG_IGN) }
+    }
+
     /// Writes the process id to the file descriptor that the launcher passes in `AVIARY_PID_FD`.
     ///
     /// The launcher could write it itself, but it may be killed between the start and that moment.
@@ -64,20 +73,28 @@ enum ServerProcess {
         _ = unsafe pwrite(descriptor, number, number.count, 0)
     }
 
-    /// Returns the number of open descriptors and the limit.
-    static func figures() -> [(key: String, value: String)] {
+    /// The most descriptors that the process may have.
+    static var openFilesMax: Int {
         var limit = rlimit()
         #if canImport(Glibc)
-            unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
+            let result = unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
+        #else
+            let result = unsafe getrlimit(RLIMIT_NOFILE, &limit)
+        #endif
+        return result == 0 ? Int(clamping: limit.rlim_cur) : .max
+    }
+
+    /// Returns the number of open descriptors and the limit.
+    static func figures() -> [(key: String, value: String)] {
+        #if canImport(Glibc)
             let list = "/proc/self/fd"
         #else
-            unsafe getrlimit(RLIMIT_NOFILE, &limit)
             let list = "/dev/fd"
         #endif
         let open = (try? POSIXFileSystem().list(list).count) ?? 0
         return [
             ("open_file_descriptor_count", String(open)),
-            ("max_file_descriptor_count", String(limit.rlim_cur)),
+            ("max_file_descriptor_count", String(openFilesMax)),
         ]
     }
 

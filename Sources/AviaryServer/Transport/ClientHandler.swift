@@ -28,6 +28,8 @@ final class ClientHandler: ChannelInboundHandler {
     private let host: ReplicaHost
     /// Whether the connection has no TLS and never will, so that replies can go to its socket.
     private let isPlain: Bool
+    /// The limit of open files, if it leaves this connection only four letter words.
+    private let reachedFileLimit: Int?
     private var id: ConnectionID?
     private var channel: (any Channel)?
     /// The socket of a plain connection.
@@ -54,7 +56,8 @@ final class ClientHandler: ChannelInboundHandler {
     private var isShakingHands = false
     private var refusal: CertificateRefusal?
 
-    init(host: ReplicaHost, isPlain: Bool) {
+    init(host: ReplicaHost, isPlain: Bool, reachedFileLimit: Int? = nil) {
+        self.reachedFileLimit = reachedFileLimit
         self.host = host
         self.isPlain = isPlain
     }
@@ -65,7 +68,8 @@ final class ClientHandler: ChannelInboundHandler {
         let address = context.remoteAddress
         id = host.connected(
             self, address: address?.rawBytes ?? [0, 0, 0, 0],
-            port: UInt16(truncatingIfNeeded: address?.port ?? 0))
+            port: UInt16(truncatingIfNeeded: address?.port ?? 0),
+            reachedFileLimit: reachedFileLimit)
         guard id != nil else { return context.close(promise: nil) }
         context.read()
     }
@@ -238,8 +242,8 @@ final class ClientHandler: ChannelInboundHandler {
     /// Closes this connection and discards its output, because all clients together have too much
     /// unsent output.
     func cutOff(leavingUnread total: Int) {
-        host.serverLog.write(
-            .warning,
+        host.warn(
+            "unread bytes", from: channel?.remoteAddress?.host ?? "?",
             "Closing /\(channel?.remoteAddress?.text ?? "?"): clients have \(total) unread bytes, "
                 + "and this one has the most: \(countedOutput)")
         isCutOff = true

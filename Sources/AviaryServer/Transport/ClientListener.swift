@@ -33,6 +33,7 @@ struct ClientListener {
     ) -> EventLoopFuture<any Channel> {
         let bound = NIOLoopBound(self, eventLoop: host.loop)
         let bootstrap = ServerBootstrap(group: host.loop)
+            .pausingWithoutDescriptors()
             .serverChannelOption(.backlog, value: backlog > 0 ? backlog : Int32(4096))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -60,7 +61,16 @@ struct ClientListener {
 
     private func accept(_ channel: any Channel) throws {
         let isPlain = if case .plain = kind { true } else { false }
-        let handler = ClientHandler(host: host, isPlain: isPlain)
+        let files = OpenFiles(channel)
+        guard files.allows(.fourLetterWord) else {
+            let address = channel.remoteAddress?.rawBytes ?? [0, 0, 0, 0]
+            host.replica.refusedForOpenFiles(address: address, limit: files.limit, Clock.now())
+            host.perform()
+            return channel.close(promise: nil)
+        }
+        let handler = ClientHandler(
+            host: host, isPlain: isPlain,
+            reachedFileLimit: files.allows(.session) ? nil : files.limit)
         let pipeline = channel.pipeline.syncOperations
         switch kind {
         case .plain: break

@@ -117,6 +117,7 @@ final class PeerTransport {
         let closings = closings[port, default: 0]
         let patience = unacknowledgedLimit
         let bootstrap = ServerBootstrap(group: host.loop)
+            .pausingWithoutDescriptors()
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -135,8 +136,9 @@ final class PeerTransport {
         do {
             try security?.accepted(channel, from: hosts.all, refusal)
             let place = channel.remoteAddress?.text ?? "somewhere"
+            let source = channel.remoteAddress?.host ?? place
             try logins?.accepted(channel, port) { [host] in
-                host.serverLog.write(.warning, "a server dialed from \(place): \($0)")
+                host.warn("login", from: "\(source) \($0)", "a server dialed from \(place): \($0)")
             }
         } catch {
             return channel.close(promise: nil)
@@ -193,7 +195,7 @@ final class PeerTransport {
     func dial(_ link: LinkID, _ endpoint: Endpoint, _ port: PeerPort) {
         let transport = NIOLoopBound(self, eventLoop: host.loop)
         let patience = unacknowledgedLimit
-        let security = NIOLoopBound((security, logins, host.serverLog), eventLoop: host.loop)
+        let security = NIOLoopBound((security, logins, host), eventLoop: host.loop)
         let refusal = CertificateRefusal()
         hosts.dials(endpoint.host.description)
         ClientBootstrap(group: host.loop)
@@ -201,10 +203,11 @@ final class PeerTransport {
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 do {
-                    let (security, logins, serverLog) = security.value
+                    let (security, logins, host) = security.value
                     try security?.dialed(channel, endpoint, refusal)
                     try logins?.dialed(channel, port) {
-                        serverLog.write(.warning, "dialed the server at \(endpoint): \($0)")
+                        let line = "dialed the server at \(endpoint): \($0)"
+                        host.warn("own login", from: line, line)
                     }
                 } catch {
                     return channel.eventLoop.makeFailedFuture(error)

@@ -15,6 +15,7 @@ final class ReplicaHost {
     /// The limit for the unsent output of all clients together.
     let outputBound = OutputBound(sizeMax: MemoryLimit.share(4, most: 512 << 20))
     private var handshakeFailures = HandshakeFailures()
+    private var repeatedLines = RepeatedLines()
     private var lastConnection: Int64 = 0
     private var deadline: (time: Int64, task: Scheduled<Void>)?
     private var isPerforming = false
@@ -108,10 +109,15 @@ final class ReplicaHost {
 
     // MARK: Clients
 
-    func connected(_ handler: ClientHandler, address: [UInt8], port: UInt16) -> ConnectionID? {
+    func connected(
+        _ handler: ClientHandler, address: [UInt8], port: UInt16, reachedFileLimit: Int?
+    ) -> ConnectionID? {
         lastConnection += 1
         let id = ConnectionID(lastConnection)
-        guard replica.clientConnected(id, address: address, port: port, Clock.now()) else {
+        guard
+            replica.clientConnected(
+                id, address: address, port: port, Clock.now(), reachedFileLimit: reachedFileLimit)
+        else {
             perform()
             return nil
         }
@@ -138,6 +144,13 @@ final class ReplicaHost {
                 "the client at \(address ?? "?")", reason,
                 now: Clock.now().monotonicMilliseconds)
         else { return }
+        serverLog.write(.warning, line)
+    }
+
+    /// Logs a warning that another program can cause again and again (`RepeatedLines`).
+    func warn(_ topic: String, from source: String, _ text: String) {
+        let now = Clock.now().monotonicMilliseconds
+        guard let line = repeatedLines.line(topic, from: source, now: now, text) else { return }
         serverLog.write(.warning, line)
     }
 

@@ -28,10 +28,13 @@ struct ClientTable {
     ///
     /// Returns nil if there are too many connections.
     mutating func add(
-        _ id: ConnectionID, address: [UInt8], port: UInt16, now: Moment
+        _ id: ConnectionID, address: [UInt8], port: UInt16, now: Moment, reachedFileLimit: Int?
     ) -> Connection? {
-        guard let place = places.take(address) else { return nil }
+        guard let place = places.take(address, mayBeClient: reachedFileLimit == nil) else {
+            return nil
+        }
         let connection = Connection(id: id, address: address, port: port, place, now: now)
+        connection.reachedFileLimit = reachedFileLimit
         all[id] = connection
         return connection
     }
@@ -41,7 +44,9 @@ struct ClientTable {
     /// Returns false if there are too many clients.
     mutating func admit(_ connection: Connection) -> Bool {
         if connection.place == .client { return true }
-        guard places.promote(connection.address) else { return false }
+        guard connection.reachedFileLimit == nil, places.promote(connection.address) else {
+            return false
+        }
         connection.place = .client
         return true
     }

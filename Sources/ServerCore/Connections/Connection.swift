@@ -79,6 +79,8 @@ final class Connection {
     ///
     /// A visitor becomes a client when there is room for one.
     var place: ConnectionPlaces.Place
+    /// The limit of open files, if it keeps this connection from becoming a client.
+    var reachedFileLimit: Int?
     var session = SessionID.none
     /// The negotiated session timeout, in milliseconds.
     var timeout: Int32 = 0

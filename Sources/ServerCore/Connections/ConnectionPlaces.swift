@@ -35,8 +35,8 @@ struct ConnectionPlaces {
     /// Takes a place for a new connection.
     ///
     /// Returns nil if there is none of either kind.
-    mutating func take(_ address: [UInt8]) -> Place? {
-        if takeClientPlace(address) { return .client }
+    mutating func take(_ address: [UInt8], mayBeClient: Bool = true) -> Place? {
+        if mayBeClient, takeClientPlace(address) { return .client }
         let ofAddress = visitors[address, default: 0]
         guard visitorCount < ConnectionPlaces.visitorsMax,
             ofAddress < ConnectionPlaces.visitorsPerAddressMax

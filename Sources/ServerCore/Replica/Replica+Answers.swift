@@ -42,10 +42,9 @@ extension Replica {
     ///
     /// The answers cannot be delayed: a read must be answered before later writes change the tree.
     private func closeOverfull(_ connection: Connection) {
-        log(
-            .warning,
-            "Closing /\(AddressCredential.text(of: connection.address)):\(connection.port): "
-                + "\(connection.output.count) bytes of answers behind one write, and more to come")
+        logClosing(
+            connection, "answers",
+            "\(connection.output.count) bytes of answers behind one write, and more to come")
         output.discard(bytes: connection.output.count)
         connection.output = JuteWriter(capacity: 512)
         close(connection)

@@ -11,26 +11,23 @@ extension Replica {
     ///
     /// `address`: 4 or 16 bytes. Returns false if there are too many connections: the driver must
     /// reset this one.
+    ///
+    /// `reachedFileLimit`: the limit of open files, if the process is so near to it that this
+    /// connection may only send a four letter word.
     package func clientConnected(
-        _ id: ConnectionID, address: [UInt8], port: UInt16, _ now: Moment
+        _ id: ConnectionID, address: [UInt8], port: UInt16, _ now: Moment,
+        reachedFileLimit: Int? = nil
     ) -> Bool {
         self.now = now
-        guard let connection = clients.add(id, address: address, port: port, now: now) else {
-            noteTooManyConnections(of: address)
+        guard
+            let connection = clients.add(
+                id, address: address, port: port, now: now, reachedFileLimit: reachedFileLimit)
+        else {
+            noteRefusal(of: address, reachedFileLimit)
             return false
         }
         watchSilence(of: connection)
         return true
-    }
-
-    private func noteTooManyConnections(of address: [UInt8]) {
-        metrics.add(.connectionRejected)
-        log(
-            .warning,
-            "Too many connections from /\(AddressCredential.text(of: address)) - max is "
-                + "\(settings.connectionsPerAddressMax) (maxClientCnxns in zoo.cfg raises it)"
-                + (settings.connectionsMax > 0
-                    ? ", \(settings.connectionsMax) of all addresses (maxCnxns)" : ""))
     }
 
     /// Whether the connection may ask for a session.
@@ -38,9 +35,14 @@ extension Replica {
     /// If there are too many clients, it is closed.
     private func hasClientPlace(_ connection: Connection) -> Bool {
         if clients.admit(connection) { return true }
-        noteTooManyConnections(of: connection.address)
+        noteRefusal(of: connection.address, connection.reachedFileLimit)
         close(connection)
         return false
+    }
+
+    private func noteRefusal(of address: [UInt8], _ reachedFileLimit: Int?) {
+        guard let reachedFileLimit else { return noteTooManyConnections(of: address) }
+        refusedForOpenFiles(address: address, limit: reachedFileLimit, now)
     }
 
     /// Records that the TLS handshake of a connection is complete.
@@ -171,18 +173,17 @@ extension Replica {
             close(connection)
             return nil
         }
+        if connection.state == .fresh, let foreign = foreignProtocol(beginning: length) {
+            logClosing(connection, foreign.name, foreign.reason)
+            close(connection)
+            return nil
+        }
         guard hasClientPlace(connection) else { return nil }
         guard length >= 0, length <= settings.requestSizeMax else {
-            // A TLS handshake begins with the bytes 16 03.
-            let reason =
-                length >> 16 == 0x1603
-                ? "the client uses TLS, but this port is for connections without TLS"
-                : "its request has \(length) bytes, but the limit is \(settings.requestSizeMax) "
-                    + "(jute.maxbuffer)"
-            log(
-                .warning,
-                "Closing /\(AddressCredential.text(of: connection.address)):\(connection.port): "
-                    + reason)
+            logClosing(
+                connection, "request size",
+                "its request has \(length) bytes, but the limit is \(settings.requestSizeMax) "
+                    + "(jute.maxbuffer)")
             close(connection)
             return nil
         }

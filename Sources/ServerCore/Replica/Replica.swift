@@ -52,6 +52,7 @@ package final class Replica {
     var load: RequestLoad
     var handshakes: HandshakeThrottle
     var silent: SilentConnections
+    var repeatedLines = RepeatedLines()
     var leaderless = LeaderlessService()
 
     var snapshots: SnapshotProgress
