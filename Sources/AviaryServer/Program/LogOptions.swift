@@ -16,8 +16,8 @@ package struct LogOptions: Equatable, Sendable {
     ///
     /// Otherwise it is a line of plain text.
     package var isJSON: Bool
-    /// The descriptor of a file that gets a copy of all lines; -1 if there is none.
-    private(set) var copy: CInt = -1
+    /// The file that gets a copy of all lines; nil if there is none.
+    private(set) var copy: LogOutput?
 
     /// Creates options.
     ///
@@ -39,7 +39,8 @@ package struct LogOptions: Equatable, Sendable {
     /// Opens the file in `AVIARY_LOG_FILE`, if that is set.
     private mutating func openCopy() {
         guard let path = unsafe getenv("AVIARY_LOG_FILE") else { return }
-        copy = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode_t(0o644))
+        let file = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode_t(0o644))
+        if file >= 0 { copy = LogOutput(file) }
     }
 
     /// Creates options from words such as `debug`, `WARN` and `json`.

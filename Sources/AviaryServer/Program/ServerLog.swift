@@ -34,8 +34,15 @@ package struct ServerLog: Sendable {
         if let reader { return reader(level, message()) }
         let now = Clock.now().wallMilliseconds
         let line = line(level, message(), wallMilliseconds: now)
-        ServerLog.write(line, to: STDOUT_FILENO)
-        if options.copy >= 0 { ServerLog.write(line, to: options.copy) }
+        LogOutput.standard.write(line) { notice(ofLost: $0) }
+        options.copy?.write(line) { notice(ofLost: $0) }
+    }
+
+    /// Returns the line that takes the place of lost ones.
+    func notice(ofLost count: Int) -> String {
+        line(
+            .error, "\(count) lines of this log are lost, because its reader did not take them",
+            wallMilliseconds: Clock.now().wallMilliseconds)
     }
 
     /// Writes a line with the level INFO.
@@ -54,13 +61,15 @@ package struct ServerLog: Sendable {
             + ServerLog.quoted(name) + ",\"message\":" + ServerLog.quoted(message) + "}\n"
     }
 
-    static func write(_ line: String, to descriptor: CInt) {
-        var bytes = Array(line.utf8)[...]
+    /// Writes all bytes, however long that takes; returns false after an error.
+    static func write(_ all: ArraySlice<UInt8>, to descriptor: CInt) -> Bool {
+        var bytes = all
         while !bytes.isEmpty {
             let count = unsafe bytes.withUnsafeBytes { unsafe Platform.write($0, descriptor) }
-            guard count > 0 else { return }
+            guard count > 0 else { return false }
             bytes = bytes.dropFirst(count)
         }
+        return true
     }
 
     private static func label(_ level: LogLevel) -> String {

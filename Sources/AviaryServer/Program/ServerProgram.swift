@@ -42,7 +42,14 @@ package enum ServerProgram {
             ServerProgram.complain(line, level, log)
         }
         ServerProcess.prepare()
-        if guest == nil { ServerProcess.announce() }
+        if guest == nil {
+            ServerProcess.outliveHangups()
+            ServerProcess.announce()
+        }
+        defer {
+            LogOutput.standard.finish()
+            log.copy?.finish()
+        }
         let fileSystem = POSIXFileSystem()
         let files: ServerFiles
         var environment = ServerProcess.serverEnvironment()
@@ -115,9 +122,10 @@ package enum ServerProgram {
         _ line: String, _ level: LogLevel, of name: String = "start", _ log: LogOptions
     ) {
         let now = Clock.now().wallMilliseconds
-        let json = ServerLog(name: name, log).line(level, line, wallMilliseconds: now)
+        let serverLog = ServerLog(name: name, log)
+        let json = serverLog.line(level, line, wallMilliseconds: now)
         let text = log.isJSON ? json : line + "\n"
-        ServerLog.write(text, to: STDERR_FILENO)
-        if log.copy >= 0 { ServerLog.write(text, to: log.copy) }
+        _ = ServerLog.write(Array(text.utf8)[...], to: STDERR_FILENO)
+        log.copy?.write(text) { serverLog.notice(ofLost: $0) }
     }
 }
