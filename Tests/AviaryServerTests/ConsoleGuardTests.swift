@@ -18,6 +18,11 @@ struct ConsoleGuardTests {
         #expect(ConsoleGuard.isLocal(address, own: address, [:]))
     }
 
+    @Test func `outside containers, the server's own address is this machine`() {
+        #expect(ConsoleGuard.trustsOwnAddress(in: nil, listensOnOne: false))
+        #expect(!ConsoleGuard.trustsOwnAddress(in: .other, listensOnOne: false))
+    }
+
     @Test(
         arguments: [
             (["X-Forwarded-For": "127.0.0.1"], true), (["X-Forwarded-For": "10.0.0.7"], false),

@@ -24,6 +24,15 @@ enum ConsoleGuard {
         }
     }
 
+    /// Whether a request from the server's own address comes from this machine.
+    ///
+    /// In a container it may not: the port forwarder of rootless Podman gives that address to all
+    /// callers. But a port that listens only there cannot be reached by loopback, and
+    /// `aviary console` must get through. So other containers keep the rule for such a port.
+    static func trustsOwnAddress(in container: ContainerKind?, listensOnOne: Bool) -> Bool {
+        container == nil || (container == .other && listensOnOne)
+    }
+
     private static func isLoopback(_ address: [UInt8]) -> Bool {
         address.count == 4
             ? address.first == 127 : address == Array(repeating: 0, count: 15) + [1]

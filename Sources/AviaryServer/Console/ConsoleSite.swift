@@ -21,6 +21,8 @@ final class ConsoleSite: Sendable {
         var parts = PartSettings()
         /// Whether a trusted proxy names the addresses of callers.
         var trustsForwardedFor = false
+        /// Whether a caller with the server's own address uses this machine.
+        var trustsOwnAddress = false
     }
 
     /// The caller of a request, and what it may see.
@@ -158,7 +160,7 @@ final class ConsoleSite: Sendable {
         // Other servers ask for the part of this one.
         let isPart = request.path == MemberProbe.path
         let isLocal = ConsoleGuard.isLocal(
-            request.address, own: request.ownAddress, headers)
+            request.address, own: settings.trustsOwnAddress ? request.ownAddress : nil, headers)
         let name = headers.first(name: "Host")
         if let refusal = refusal(of: request, isPart: isPart, isLocal: isLocal) { throw refusal }
         guard ConsoleGuard.isOwnOrigin(headers.first(name: "Origin"), host: name),

@@ -45,6 +45,9 @@ extension RunningServer {
             return ServerPlace(host: isWildcard ? "127.0.0.1" : address, port: Int(port))
         }
         settings.trustsForwardedFor = configuration.admin.trustsForwardedFor
+        settings.trustsOwnAddress = ConsoleGuard.trustsOwnAddress(
+            in: ContainerKind.current,
+            listensOnOne: !HostName.isWildcard(configuration.admin.address ?? "0.0.0.0"))
         settings.parts = PartSettings(
             tls: adminSecurity?.context, isProtected: peerSecurity?.dials ?? false,
             port: configuration.admin.port)
