@@ -55,6 +55,15 @@ struct SpanTests {
         #expect(SpanBatch.refusedCount(answer) == count)
     }
 
+    @Test(
+        arguments: [
+            ("120", 120), ("0", 0), ("18446744073709551615", 3600), ("-1", 10), (nil, 10),
+            ("Sun, 06 Nov 1994 08:49:37 GMT", 10),
+        ] as [(String?, Int64)])
+    func `a collector chooses the pause, up to an hour`(_ header: String?, _ seconds: Int64) {
+        #expect(SpanSender.pause(retryAfter: header) == .seconds(seconds))
+    }
+
     @Test func `without a collector, spans are dropped and counted, and memory is bounded`() throws
     {
         let loop = MultiThreadedEventLoopGroup.singleton.next()

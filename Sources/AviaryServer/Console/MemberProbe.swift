@@ -73,7 +73,7 @@ struct OtherMembers: Sendable {
                 return loop.makeSucceededFuture(nil)
             }
             complete(&fetch)
-            return fetch.send(on: loop).map { status, body in status == 200 ? body : nil }
+            return fetch.send(on: loop).map { $0.status == 200 ? $0.body : nil }
                 .recover { _ in nil }
         }
         return EventLoopFuture.whenAllSucceed(parts, on: loop)
@@ -137,13 +137,13 @@ struct MemberProbe: Sendable {
         at port: Int, isProven: Bool = false, on loop: any EventLoop
     ) -> EventLoopFuture<MemberAnswer> {
         MemberProbe.fetch(at: place.host, port, settings).send(on: loop).flatMapThrowing {
-            status, body in
-            let value = JSONValue(parsing: String(buffer: body)) ?? .null
+            response in
+            let value = JSONValue(parsing: String(buffer: response.body)) ?? .null
             // While an ensemble gets its mark, some servers have none.
             let mark = settings.mark.map { value["mark"]?.string ?? $0 }
             // A port that was only guessed says nothing about the server at the client port.
             if isProven, mark != settings.mark { throw ForeignServer() }
-            guard status == 200, mark == settings.mark,
+            guard response.status == 200, mark == settings.mark,
                 value["address"]?.string == member.quorum.description,
                 let glance = ServerGlance(value), glance.id == member.id
             else { throw HTTPFetchError("another program answers at its admin port") }

@@ -8,9 +8,18 @@ import NIOSSL
 ///
 /// Each request has a connection of its own, which closes after the response.
 struct HTTPFetch: Sendable {
+    /// The answer to a request.
+    struct Response: Sendable {
+        var status = 0
+        var headers = HTTPHeaders()
+        var body = ByteBuffer()
+    }
+
     /// The certificates for TLS with the authorities of this machine, read at the first use.
-    private static let system = Result {
-        try NIOSSLContext(configuration: .makeClientConfiguration())
+    private static let system = Result<NIOSSLContext, any Error> {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.acceptKeysOfJava()
+        return try NIOSSLContext(configuration: configuration)
     }
 
     var method = HTTPMethod.GET
@@ -35,8 +44,8 @@ struct HTTPFetch: Sendable {
     /// Sends the request.
     ///
     /// Every failure is an `HTTPFetchError`. A response with a status such as 404 is none.
-    func send(on loop: any EventLoop) -> EventLoopFuture<(status: Int, body: ByteBuffer)> {
-        let response = loop.makePromise(of: (status: Int, body: ByteBuffer).self)
+    func send(on loop: any EventLoop) -> EventLoopFuture<HTTPFetch.Response> {
+        let response = loop.makePromise(of: HTTPFetch.Response.self)
         // The request line must stay one line of three words.
         guard !path.isEmpty, path.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             response.fail(HTTPFetchError("the path of the URL has characters that are not encoded"))
@@ -70,7 +79,7 @@ struct HTTPFetch: Sendable {
 
     /// Adds the handlers to a new connection; the last one sends the request.
     private func prepare(
-        _ channel: any Channel, _ response: EventLoopPromise<(status: Int, body: ByteBuffer)>,
+        _ channel: any Channel, _ response: EventLoopPromise<HTTPFetch.Response>,
         _ refusal: CertificateRefusal
     ) throws {
         let pipeline = channel.pipeline.syncOperations
@@ -166,14 +175,13 @@ private final class ResponseCollector: ChannelInboundHandler {
     typealias OutboundOut = HTTPClientRequestPart
 
     private let request: (head: HTTPRequestHead, body: ByteBuffer)
-    private let response: EventLoopPromise<(status: Int, body: ByteBuffer)>
+    private let response: EventLoopPromise<HTTPFetch.Response>
     private let refusal: CertificateRefusal
-    private var status = 0
-    private var body = ByteBuffer()
+    private var collected = HTTPFetch.Response()
 
     init(
         _ head: HTTPRequestHead, _ body: ByteBuffer,
-        _ response: EventLoopPromise<(status: Int, body: ByteBuffer)>,
+        _ response: EventLoopPromise<HTTPFetch.Response>,
         _ refusal: CertificateRefusal
     ) {
         self.request = (head, body)
@@ -193,9 +201,11 @@ private final class ResponseCollector: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
-        case .head(let head): status = Int(head.status.code)
-        case .body(var part): body.writeBuffer(&part)
-        case .end: response.succeed((status, body))
+        case .head(let head):
+            collected.status = Int(head.status.code)
+            collected.headers = head.headers
+        case .body(var part): collected.body.writeBuffer(&part)
+        case .end: response.succeed(collected)
         }
     }
 

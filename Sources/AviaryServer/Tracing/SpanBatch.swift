@@ -91,6 +91,13 @@ struct SpanBatch: Sendable {
         let count = JSONValue(parsing: answer)?["partialSuccess"]?["rejectedSpans"]
         return max(0, count?.integer ?? count?.string.flatMap { Int($0) } ?? 0)
     }
+
+    /// Returns the collector's reason for a refusal or a warning, from its answer.
+    static func reason(_ answer: String) -> String? {
+        let json = JSONValue(parsing: answer)
+        let text = json?["partialSuccess"]?["errorMessage"]?.string ?? json?["message"]?.string
+        return text == "" ? nil : text
+    }
 }
 
 extension SpanBatch.Resource {

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Certificates
 import Configuration
 import EnsemblePlan
 import NIOCore
@@ -13,8 +14,8 @@ import ServerCore
 final class SpanSender {
     /// The time in which requests gather before they are sent.
     private static let delay = TimeAmount.seconds(1)
-    /// The pause after a failure.
-    private static let pause = TimeAmount.seconds(10)
+    /// The pause after a failure, unless the collector asks for another one.
+    private static let usualPause = TimeAmount.seconds(10)
     /// The most requests that wait.
     private static let waitingMax = 2000
     /// The most requests that are sent at a time.
@@ -30,6 +31,9 @@ final class SpanSender {
     /// Whether a batch is planned or on its way.
     private var isBusy = false
     private var hasFailed = false
+    /// The end of the pause after a failure.
+    private var pausedUntil = NIODeadline.distantPast
+    private var repeatedLines = RepeatedLines()
 
     /// Creates a sender on the server's `loop`, whose connections are on `httpLoop`.
     ///
@@ -52,14 +56,16 @@ final class SpanSender {
         loop.assertInEventLoop()
         guard waiting.count < SpanSender.waitingMax else { return count(0, trace.spanCount) }
         waiting.append(trace)
-        plan(in: SpanSender.delay)
+        plan()
     }
 
-    private func plan(in delay: TimeAmount) {
+    private func plan() {
         guard !isBusy, !waiting.isEmpty else { return }
         isBusy = true
         let this = NIOLoopBound(self, eventLoop: loop)
-        loop.scheduleTask(in: delay) { this.value.send() }
+        loop.scheduleTask(deadline: max(pausedUntil, loop.now + SpanSender.delay)) {
+            this.value.send()
+        }
     }
 
     private func send() {
@@ -70,9 +76,10 @@ final class SpanSender {
         let spanCount = batch.traces.reduce(0) { $0 + $1.spanCount }
         let this = NIOLoopBound(self, eventLoop: loop)
         httpLoop.flatSubmit { [collector, httpLoop] in
+            // OpenTelemetry's settings name a collector both with this path and without it.
+            let end = collector.path.hasSuffix("/v1/traces") ? "" : "/v1/traces"
             var fetch = HTTPFetch(
-                host: collector.host, port: Int(collector.port),
-                path: collector.path + "/v1/traces")
+                host: collector.host, port: Int(collector.port), path: collector.path + end)
             fetch.method = .POST
             fetch.isSecure = collector.isSecure
             fetch.timeout = .seconds(10)
@@ -84,15 +91,21 @@ final class SpanSender {
     }
 
     /// Handles the answer of the collector, or its absence.
-    private func sent(
-        _ spanCount: Int, _ result: Result<(status: Int, body: ByteBuffer), any Error>
-    ) {
+    private func sent(_ spanCount: Int, _ result: Result<HTTPFetch.Response, any Error>) {
         var problem: String?
         var refusedCount = spanCount
+        var pause = SpanSender.usualPause
         switch result {
         case .success(let answer) where (200..<300).contains(answer.status):
-            refusedCount = min(spanCount, SpanBatch.refusedCount(String(buffer: answer.body)))
-        case .success(let answer): problem = "it answers with the HTTP status \(answer.status)"
+            let text = String(buffer: answer.body)
+            refusedCount = min(spanCount, SpanBatch.refusedCount(text))
+            note(refused: refusedCount, of: spanCount, SpanBatch.reason(text))
+        case .success(let answer):
+            let reason = SpanBatch.reason(String(buffer: answer.body))
+            problem =
+                "it answers with the HTTP status \(answer.status)"
+                + (reason.map { " (\(LogText.short($0)))" } ?? "")
+            pause = SpanSender.pause(retryAfter: answer.headers.first(name: "Retry-After"))
         case .failure(let error): problem = "\(error)"
         }
         count(spanCount - refusedCount, refusedCount)
@@ -107,7 +120,28 @@ final class SpanSender {
         }
         hasFailed = problem != nil
         isBusy = false
-        plan(in: hasFailed ? SpanSender.pause : SpanSender.delay)
+        if hasFailed { pausedUntil = loop.now + pause }
+        plan()
+    }
+
+    /// Returns the pause after an answer with this header: its seconds, but at most an hour.
+    ///
+    /// A date counts as no header.
+    static func pause(retryAfter: String?) -> TimeAmount {
+        retryAfter.flatMap { UInt64($0) }.map { TimeAmount.seconds(Int64(min($0, 3600))) }
+            ?? usualPause
+    }
+
+    /// Logs what a collector says about a batch that it has accepted.
+    private func note(refused: Int, of spanCount: Int, _ reason: String?) {
+        guard refused > 0 || reason != nil else { return }
+        let text =
+            "\(collector) (aviary.otlpEndpoint) has refused \(refused) of \(spanCount) spans: "
+            + LogText.short(reason ?? "it gives no reason")
+        let now = Clock.now().monotonicMilliseconds
+        if let line = repeatedLines.line("spans", from: "collector", now: now, text) {
+            serverLog.write(.warning, line)
+        }
     }
 }
 

@@ -3,6 +3,7 @@ import http.server
 import re
 import socket
 import threading
+import time
 
 from google.protobuf import json_format
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
@@ -13,6 +14,9 @@ class Collector:
 
     def __init__(self, port):
         self.port, self.spans, self.servers, self.problems = port, [], [], []
+        # The moments of all calls, and the status, the headers and the body that they get.
+        self.times: list[float] = []
+        self.answer: tuple[int, dict[str, str], str] = (200, {}, "{}")
         collector = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -23,10 +27,13 @@ class Collector:
                     collector.take(body.decode())
                 except Exception as problem:  # the test shows it
                     collector.problems.append(repr(problem))
-                self.send_response(200)
-                self.send_header("Content-Type", "application/json")
+                collector.times.append(time.monotonic())
+                status, headers, text = collector.answer
+                self.send_response(status)
+                for name, value in {"Content-Type": "application/json", **headers}.items():
+                    self.send_header(name, value)
                 self.end_headers()
-                self.wfile.write(b"{}")
+                self.wfile.write(text.encode())
 
             def log_message(self, *_):
                 pass
