@@ -1,5 +1,6 @@
 // The files of one server, as a user names them.
 
+package import AviaryRecords
 package import Storage
 
 /// The logs and snapshots that a verb reads.
@@ -8,6 +9,10 @@ package struct DataPlace {
     package var logs: [DataFile]
     /// The snapshots, oldest first.
     package var snapshots: [DataFile]
+    /// Transactions that the server has logged, from its `KnownZxids`.
+    ///
+    /// They are read before the files are listed, because a running server adds to both.
+    package private(set) var known: [Zxid] = []
     /// Where the files are.
     package let fileSystem: any FileSystem
     /// The folders or the file that were read, for messages.
@@ -20,6 +25,7 @@ package struct DataPlace {
         _ directories: DataDirectories, in fileSystem: any FileSystem
     ) throws(StorageError) {
         self.fileSystem = fileSystem
+        known = try KnownZxids(beside: directories.snapshots, in: fileSystem).read()
         logs = try DataPlace.list(.log, directories.logs, fileSystem)
         snapshots = try DataPlace.list(.snapshot, directories.snapshots, fileSystem)
         let isSame = directories.snapshots == directories.logs
@@ -63,6 +69,7 @@ package struct DataPlace {
         name = path
         (logs, snapshots) = ([], [])
         for directory in [path, path + "/version-2"] {
+            known += try KnownZxids(beside: directory, in: fileSystem).read()
             logs += try DataPlace.list(.log, directory, fileSystem)
             snapshots += try DataPlace.list(.snapshot, directory, fileSystem)
         }
@@ -73,6 +80,12 @@ package struct DataPlace {
                 .notFound, "holds neither logs nor snapshots of ZooKeeper", path: path)
         }
         (logs, snapshots) = (newest.place.logs, newest.place.snapshots)
+    }
+
+    /// Returns whether the files show that transactions between these two are missing in the logs.
+    func hasGap(between last: Zxid, and next: Zxid) -> Bool {
+        guard next != last.next else { return false }
+        return !next.follows(last) || known.contains { last < $0 && $0 < next && !$0.isEpochStart }
     }
 
     /// Returns the path of a file as the user knows it.

@@ -36,8 +36,9 @@ package struct LogListing {
                     guard let header = try? TransactionHeader(from: &reader) else { return true }
                     let wasLate = isLate
                     isLate = to?.isBefore(header.zxid, header.time) ?? false
-                    if let last = previous, !header.zxid.follows(last), !(wasLate && isLate),
-                        to != .zxid(last), from?.isAfter(header.zxid, header.time) != true
+                    if let last = previous, place.hasGap(between: last, and: header.zxid),
+                        !(wasLate && isLate), to != .zxid(last),
+                        from?.isAfter(header.zxid, header.time) != true
                     {
                         note(LogListing.gap("between \(last) and \(header.zxid)"))
                     }
@@ -61,10 +62,11 @@ package struct LogListing {
             take(transaction)
         }
         if let warning = clock.warning { note(warning) }
-        if !isLate, let last = scan.last, to != .zxid(last), let newest = place.snapshots.last,
-            newest.zxid > last, !newest.zxid.isEpochStart
-        {
+        guard !isLate, let last = scan.last, to != .zxid(last) else { return }
+        if let newest = place.snapshots.last, newest.zxid > last, !newest.zxid.isEpochStart {
             note(LogListing.gap("after \(last), although a snapshot reaches \(newest.zxid)"))
+        } else if let known = place.known.last, known > last, !known.isEpochStart {
+            note(LogListing.gap("after \(last), although the server has logged \(known)"))
         }
     }
 

@@ -24,12 +24,21 @@ package enum PastTree {
         _ snapshot: DataFile, _ logs: [DataFile], in fileSystem: any FileSystem,
         through target: (SnapshotTrailer) -> Zxid
     ) throws(StorageError) -> (tree: DataTree, trailer: SnapshotTrailer) {
+        let (loaded, trailer) = try PastTree.loader(snapshot, in: fileSystem)
+        var loader = loaded
+        try replay(logs, in: fileSystem, after: snapshot.zxid, through: target(trailer), &loader)
+        return (loader.tree, trailer)
+    }
+
+    /// Returns a loader with the tree of a snapshot.
+    static func loader(
+        _ snapshot: DataFile, in fileSystem: any FileSystem
+    ) throws(StorageError) -> (loader: DatabaseLoader, trailer: SnapshotTrailer) {
         var loader = DatabaseLoader(DataTree(seed: .random(in: .min ... .max)))
         loader.reset()
         let trailer = try SnapshotFileReader.read(snapshot, in: fileSystem, into: &loader)
         loader.loadedSnapshot(snapshot.zxid, trailer: trailer)
-        try replay(logs, in: fileSystem, after: snapshot.zxid, through: target(trailer), &loader)
-        return (loader.tree, trailer)
+        return (loader, trailer)
     }
 
     /// Returns a loader with the tree of a new ensemble.
@@ -92,6 +101,12 @@ extension Restoration {
         var left = [top]
         while let path = left.popLast() {
             guard let index = tree.find(path) else { continue }
+            guard tree.acl(of: index) != ACL.unknown else {
+                throw StorageError(
+                    .refused, "has no ACL for \(path), so a copy would be open or useless",
+                    path: place.name,
+                    advice: "restore --into a new server, and set the ACL there as the super user")
+            }
             let children = tree.childNames(of: index).sorted()
             let stat = tree.persistedStat(of: index)
             found[path] = PastZnode(

@@ -89,6 +89,14 @@ package struct Restoration {
         // The time of a snapshot is unknown, and before the first one there was perhaps no ensemble.
         if case .time = moment, bound == .zero { throw try refusal(earliest: nil) }
         if beginsEmpty { try checkLog() } else { try chooseSnapshot(upTo: bound) }
+        if let known = place.known.last, !known.isEpochStart, known > max(end, target),
+            bound.map({ $0 > target }) ?? true, leftOutCount == 0, damage.isEmpty
+        {
+            throw StorageError(
+                .damaged, "has nothing after \(target), although the server has logged \(known)",
+                path: place.name,
+                advice: "a log is missing. What is left can be restored: --to \(target)")
+        }
     }
 
     /// Keeps a snapshot and the transactions after it up to `last`, whatever else is there.
@@ -187,7 +195,7 @@ package struct Restoration {
         if case .zxid(let zxid) = moment {
             last = place.snapshots.last { $0.zxid <= zxid }.map { max(last, $0.zxid) } ?? last
         }
-        guard !next.follows(last) else { return }
+        guard place.hasGap(between: last, and: next) else { return }
         throw StorageError(
             .notFound,
             "has nothing between \(last) and \(next). Go to one of these: --to \(last), or --to \(next)",
@@ -282,22 +290,6 @@ package struct Restoration {
         return StorageError(
             .notFound, "does not reach back to that moment.\(first)\(wrongClock)",
             path: snapshot.directory)
-    }
-
-    /// Throws if the log has a gap between the snapshot and the moment.
-    private func checkLog() throws {
-        var last = snapshot.zxid
-        guard last < target else { return }
-        var scan = try LogScan(place.logs, from: last.next, in: place.fileSystem)
-        // What follows the moment can be damaged.
-        while last < target, let (entry, file, offset) = try scan.next(), entry.zxid <= target {
-            guard entry.zxid.follows(last) else {
-                throw StorageError(
-                    .damaged, "nothing is there between \(last) and \(entry.zxid)", path: file.path,
-                    offset: offset)
-            }
-            last = entry.zxid
-        }
     }
 
     /// Returns the epoch of a history that is written at `time` (milliseconds since 1970).

@@ -57,7 +57,8 @@ extension Remains {
         snapshot = file
         sessions = summary.sessions
         if let members = summary.members { self.members = [members] }
-        let earlierDamage = try read(logs, in: fileSystem)
+        let known = try KnownZxids(beside: file.directory, in: fileSystem).read()
+        let earlierDamage = try read(logs, known: known, in: fileSystem)
         if entry == nil { findLast(in: logs, of: fileSystem) }
         let end = max(trailer.lastZxid ?? .zero, trailer.digest?.zxid ?? .zero)
         // A new leader's snapshot ends with the start of its epoch, which is no transaction.
@@ -68,21 +69,26 @@ extension Remains {
 
     /// Reads the log after the snapshot, and returns damage in front of it.
     private mutating func read(
-        _ logs: [DataFile], in fileSystem: any FileSystem
+        _ logs: [DataFile], known: [Zxid], in fileSystem: any FileSystem
     ) throws(StorageError) -> StorageError? {
+        var check = HistoryCheck(after: last, known: known)
         do throws(StorageError) {
             var scan = try LogScan(logs, from: last.next, in: fileSystem)
             while let (entry, file, offset) = try scan.next() {
-                let isNext =
-                    entry.zxid == last.next
-                    || entry.zxid.epoch > last.epoch && entry.zxid.counter == 1
-                guard isNext else {
+                _ = check.received(entry.zxid, beginsLog: false)
+                guard !check.hasSkipped else {
                     damage = StorageError(
                         .damaged, "nothing is there between \(last) and \(entry.zxid)",
                         path: file.path, offset: offset)
                     return nil
                 }
                 take(entry)
+            }
+            if let end = check.missingEnd {
+                damage = StorageError(
+                    .damaged,
+                    "nothing is there after \(last), although the server has logged \(end)",
+                    path: logs.last?.directory ?? snapshot?.directory ?? "")
             }
             return scan.earlierDamage
         } catch {

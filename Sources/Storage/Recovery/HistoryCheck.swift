@@ -78,8 +78,14 @@ package struct HistoryCheck {
         (skipped + [difference?.step].compactMap { $0 }).sorted { $0.after < $1.after }
     }
 
+    /// Whether the zxids alone show a gap.
+    package var hasSkipped: Bool { !skipped.isEmpty }
+
+    /// Whether a log has begun a later epoch, and only a digest can show that none is missing before it.
+    package var needsDigest: Bool { unconfirmed != nil }
+
     /// The newest known transaction, if the log has ended before it.
-    var missingEnd: Zxid? { awaited.last }
+    package var missingEnd: Zxid? { awaited.last }
 
     /// The first transaction from which on the tree does not have the digests in the log.
     var differsFrom: Zxid? { difference?.from }
