@@ -1,6 +1,7 @@
 """A server has its whole history or says what is gone: deleted and emptied files, and what a start cuts off or passes over."""
 from __future__ import annotations
 
+import json
 import pathlib
 import re
 from collections.abc import Callable
@@ -31,10 +32,10 @@ def three_runs(server: Server) -> list[pathlib.Path]:
 
 
 def refusal(server: Server) -> str:
-    """Returns the last line of a server that does not start."""
+    """Returns the error of a server that does not start."""
     assert server.start().process.wait(60) == 10, server.log
     server.kill()
-    return server.log.splitlines()[-1]
+    return [line for line in server.log.splitlines() if " ERROR " in line][-1]
 
 
 def names(server: Server) -> list[str]:
@@ -118,3 +119,17 @@ def test_a_member_that_has_lost_a_write_helps_no_server_without_it_to_lead(make_
         eventually(lambda: ensemble[3].mode(), 3)
     ensemble.start(2).wait_ready()
     assert names(ensemble[1]) == names(ensemble[3]) == ["only-on-1-and-2"]
+
+
+def test_doctor_history_and_restore_name_a_lost_epoch(aviary: Callable[..., tuple[int, str, str]], tmp_path: pathlib.Path) -> None:
+    for number in range(3):
+        for words in (("up", "--detach"), ("cli", "create", f"/n{number}"), ("down",)):
+            assert aviary(*words)[0] == 0
+    data = min((tmp_path / "home").glob("*/**/version-2")).parent
+    snapshot_files.files(data, "log")[-2].unlink()
+    code, _, err = aviary("restore", str(data), "--into", str(tmp_path / "restored"))
+    assert code != 0 and "nothing is there between" in err, err
+    assert "The logs have nothing between" in aviary("history", "/n1", "--data", str(data))[2]
+    assert aviary("up", "--detach")[0] == 0
+    found = json.loads(aviary("doctor", "--json")[1])
+    assert [each["code"] for each in found if str(data) in str(each) and "are missing" in str(each)] == ["files-damaged"], found

@@ -140,6 +140,8 @@ extension Replica {
             guard let danger else { continue }
             log(.warning, disk.warning(danger))
         }
+        // There may be more such znodes than the server has named.
+        if znodesWithoutACL != warnings.znodesWithoutACL { reportUnknownACLs() }
         warnings.review(
             answerMin: settings.largeAnswerSize,
             answerSize: { subject, finding in

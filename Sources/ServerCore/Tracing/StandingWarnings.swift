@@ -36,7 +36,7 @@ extension Replica {
 
     /// The warnings that hold now, by kind; `EarlyWarning` has the same kinds for the launcher.
     var standingWarnings: [(kind: String, all: [StandingWarning])] {
-        let acls = warnings.znodesWithoutACL.map {
+        let acls = znodesWithoutACL.map {
             StandingWarning(about: $0, "has no known ACL: clients get error -5 for it")
         }
         let tree = StandingWarning("its tree differs from the leader's", isError: true)
