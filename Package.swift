@@ -195,7 +195,7 @@ let package = Package(
             name: "SpecImport",
             dependencies: [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
-                "Specs", "Storage",
+                "ServerProbes", "Specs", "Storage",
             ]),
         // Ensembles that the launcher has started: their record, start, stop and status
         .target(

@@ -6,13 +6,16 @@ internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import ServerProbes
 
 /// A session that may change the members.
 final class EnsembleSession {
     /// The refusals in a row that show that every server refuses: each session begins at a random one.
     private static let refusalCountMax = 24
 
-    private let session: VerifiedSession
+    private var session: VerifiedSession
+    private let addresses: ConnectString
+    private let credential: OperatorCredential?
     private var refusalCount = 0
 
     /// Whether all servers that answer refuse the launcher's login.
@@ -23,6 +26,7 @@ final class EnsembleSession {
 
     init(_ addresses: ConnectString, _ credential: OperatorCredential?) {
         session = VerifiedSession(addresses, credential, timeout: 6000)
+        (self.addresses, self.credential) = (addresses, credential)
     }
 
     private func connected() async throws(ZooKeeperError) -> ZooKeeperClient {
@@ -31,7 +35,7 @@ final class EnsembleSession {
 
     /// Returns the committed configuration, as new as any acknowledged write; nil if no server can
     /// report it.
-    func committed() async -> Membership? {
+    func committed(mayMove: Bool = true) async -> Membership? {
         repeat {
             do throws(ZooKeeperError) {
                 let client = try await connected()
@@ -39,7 +43,11 @@ final class EnsembleSession {
                 try await client.sync("/zookeeper/config")
                 let data = try await client.getData("/zookeeper/config").data ?? []
                 refusalCount = 0
-                return try? Membership(text: data)
+                let members = try? Membership(text: data)
+                if (members?.version ?? 0) == 0, mayMove, await leaveLeaderOfApache(client) {
+                    return await committed(mayMove: false)
+                }
+                return members
             } catch {
                 guard error.code.isRefusedLogin else { return nil }
                 refusalCount += 1
@@ -47,6 +55,19 @@ final class EnsembleSession {
             }
         } while !isLoginRefused
         return nil
+    }
+
+    /// Moves to another server if this one can show old members; returns whether it has moved.
+    private func leaveLeaderOfApache(_ client: ZooKeeperClient) async -> Bool {
+        guard let server = client.current.server else { return false }
+        var others = addresses
+        others.servers.removeAll { $0 == server }
+        let place = ServerPlace(host: server.host, port: server.port)
+        guard !others.servers.isEmpty, ServerPlace.summaries([place])[0].isLeaderOfApache
+        else { return false }
+        await session.close()
+        session = VerifiedSession(others, credential, timeout: 6000)
+        return true
     }
 
     /// Changes the members, if the committed configuration still has this version.

@@ -13,7 +13,9 @@ struct ChangeOptions: ParsableArguments {
     @OptionGroup var output: OutputOptions
 
     @Option(
-        name: .long, parsing: .unconditional, help: "The maximum wait for one step, in seconds.")
+        name: .long, parsing: .unconditional,
+        help: "The maximum wait for one step: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
     var timeout = 60.0
 
     @Flag(
@@ -29,10 +31,6 @@ struct ChangeOptions: ParsableArguments {
             """,
         completion: .file())
     var credential: String?
-
-    func validate() throws {
-        try Patience.check(timeout)
-    }
 
     /// The words that a proposed command needs to have the same options.
     var repeated: [String] {
@@ -100,6 +98,7 @@ struct ChangeOptions: ParsableArguments {
 
     /// Carries out a change and shows its result.
     func apply(_ source: DesiredStateSource) async throws {
+        try checkCertificates(of: source)
         let clients = source.clients
         source.noteLostAddresses()
         try await apply(

@@ -38,7 +38,7 @@ enum Container {
                 return bytes.map { FileText.decode($0) }
             },
             list: { try? fileSystem.list($0) })
-        situation.isContainer = isContainer(variables)
+        situation.isContainer = isContainer
         return situation
     }
 
@@ -80,7 +80,7 @@ enum Container {
     /// keeps its rights: the system would still list this process as one of root, and protect it as
     /// such.
     static let preparedAsRoot: Result<ContainerPlan, any Error>? = {
-        guard let words, isFirst(variables()), ContainerRights.successor() != nil else {
+        guard let words, isFirst(), ContainerRights.successor() != nil else {
             return nil
         }
         return Result { try prepare(words) }
@@ -88,8 +88,8 @@ enum Container {
 
     /// The arguments after `aviary entrypoint`, however it was called; nil for another verb.
     private static var words: [String]? {
-        let words = Array(CommandLine.arguments.dropFirst())
-        let name = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+        let words = Array(Program.arguments.dropFirst())
+        let name = Program.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
         if scripts.contains(name) { return [name] + words }
         return words.first == "entrypoint" ? Array(words.dropFirst()) : nil
     }
@@ -97,8 +97,8 @@ enum Container {
     /// Whether this is a container's first process, or the child of a small init process.
     ///
     /// Users start all other processes themselves, so those keep their rights.
-    private static func isFirst(_ variables: [String: String]) -> Bool {
-        isContainer(variables) && (getpid() == 1 || getppid() <= 1)
+    private static func isFirst() -> Bool {
+        isContainer && (getpid() == 1 || getppid() <= 1)
     }
 
     /// Plans a start, and creates its directories and files.
@@ -116,7 +116,7 @@ enum Container {
         guard let path = plan.startedConfiguration else { return plan }
         try checkPlace(found.variables)
         var written: ContainerPlan
-        if isFirst(found.variables), let user = ContainerRights.successor() {
+        if isFirst(), let user = ContainerRights.successor() {
             // Some network file systems deny root what they allow other users.
             let first = try? write(plan, path, found)
             let folders = (first ?? plan).ownFolders
@@ -155,19 +155,12 @@ enum Container {
         }
     }
 
-    /// Whether this process runs in a container, judged by the files and variables of container
-    /// engines.
-    private static func isContainer(_ variables: [String: String]) -> Bool {
-        let marks = ["/.dockerenv", "/run/.containerenv"]
-        let names = ["KUBERNETES_SERVICE_HOST", "container"]
-        return getpid() == 1 || names.contains { variables[$0] != nil }
-            || marks.contains { (try? POSIXFileSystem().exists($0)) ?? false }
-    }
+    private static var isContainer: Bool { ContainerKind.current != nil }
 
     /// Refuses a start outside a container: it would create directories at the root of the user's
     /// machine.
     private static func checkPlace(_ variables: [String: String]) throws {
-        guard !isContainer(variables), variables["ZOO_DATA_DIR"] == nil else { return }
+        guard !isContainer, variables["ZOO_DATA_DIR"] == nil else { return }
         throw Complaint(
             "this is not a container, and 'aviary entrypoint' would create /data, /datalog and "
                 + "/conf here. 'aviary up' starts an ensemble on this machine. To store the data "

@@ -62,19 +62,6 @@ extension HomeOptions {
     }
 }
 
-/// The time that a verb waits.
-enum Patience {
-    /// Refuses a number of seconds that is out of range.
-    static func check(_ seconds: Double) throws {
-        guard seconds >= 0, seconds <= 1e9 else {
-            let isWhole = seconds.magnitude <= 1e15 && seconds == seconds.rounded()
-            let text = isWhole ? String(Int(seconds)) : String(seconds)
-            throw ValidationError(
-                "--timeout is a number of seconds from 0 to a billion, not \(text)")
-        }
-    }
-}
-
 /// The form in which a verb shows its result.
 struct OutputOptions: ParsableArguments {
     @Flag(name: .long, help: "Print the result as JSON, for programs.")

@@ -65,6 +65,7 @@ struct DoctorCommand: AsyncParsableCommand {
     private func examine(_ found: ManagedEnsemble) throws -> [Finding] {
         var facts = try DoctorVisit(found).facts()
         facts.lookForBackups(of: found.folder, in: ensemble.place.home)
+        facts.readCertificates(of: found)
         return Finding.shadowedPorts(of: found) + Doctor.examine(facts)
     }
 

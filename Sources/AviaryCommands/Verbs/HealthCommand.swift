@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryClient
 import AviaryShell
 import ServerProbes
 import Specs
@@ -88,11 +89,9 @@ struct HealthCommand: ParsableCommand {
     }
 
     private var place: (host: String, port: Int)? {
-        guard let server, let colon = server.lastIndex(of: ":"),
-            let port = UInt16(server[server.index(after: colon)...]), port > 0
-        else { return nil }
-        var host = server[..<colon]
-        if host.first == "[", host.last == "]" { host = host.dropFirst().dropLast() }
-        return host.isEmpty ? nil : (String(host), Int(port))
+        guard let server, let all = try? ConnectString.eachServer(in: server), all.count == 1 else {
+            return nil
+        }
+        return (all[0].host, all[0].port)
     }
 }

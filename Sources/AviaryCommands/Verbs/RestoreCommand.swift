@@ -88,6 +88,7 @@ struct RestoreCommand: AsyncParsableCommand {
             restoration.epochOfOthers = restored.latest
             // From here on, nothing may end this early, also not a reader that has seen enough.
             if into.isEmpty, let found = try? ensemble.find() {
+                if !isOnlyPlanned { try found.folder.requireRecovered() }
                 Program.showAndGoOn(source.heading(target: found.folder.title))
                 let isForeign = source.isForeign(to: found.folder)
                 // The zxids of two ensembles have nothing to do with each other.

@@ -198,20 +198,8 @@ struct TakeoverCommand: AsyncParsableCommand {
 
     /// Throws if a named address is that of a server without others.
     private func refuseServerAlone() throws {
-        guard existing.isLive else { return }
-        let places = sources.flatMap { $0.split(separator: ",") }.compactMap { source in
-            source.lastIndex(of: ":").flatMap { colon in
-                Int(source[source.index(after: colon)...]).map { port in
-                    ServerPlace(
-                        host: source[..<colon].filter { !"[]".contains($0) }, port: port)
-                }
-            }
-        }
-        let summaries = ServerPlace.summaries(places)
-        guard let found = zip(places, summaries).first(where: { $1.mode == "standalone" }) else {
-            return
-        }
-        throw alone(at: found.0)
+        guard let place = try existing.standalone() else { return }
+        throw alone(at: place)
     }
 
     /// The error for a server without others, with what to type instead.

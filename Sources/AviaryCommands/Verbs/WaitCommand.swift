@@ -13,9 +13,9 @@ struct WaitCommand: ParsableCommand {
         commandName: "wait", abstract: "Wait until an ensemble is ready, or has a leader.",
         discussion: """
             ready: every server serves clients, and all agree on leader, epoch and configuration. \
-            leader: there is a leader with a quorum. synced: ready, and no server lacks a \
-            transaction. After the timeout the exit code is 69, and the message says what is \
-            missing.
+            leader: there is a leader with a quorum. synced: ready, no server lacks a \
+            transaction, and no tree differs. After the timeout the exit code is 69, and the \
+            message says what is missing.
             """)
 
     @Argument(
@@ -78,7 +78,8 @@ struct WaitCommand: ParsableCommand {
             guard let leader = status.leader else { return "there is no leader" }
             let behind = status.servers.filter { ($0.lag(behind: leader) ?? 1) > 0 }
             return behind.isEmpty
-                ? nil : behind.map { "server \($0.id) lags behind" }.joined(separator: ", ")
+                ? status.treeDifference()
+                : behind.map { "server \($0.id) lags behind" }.joined(separator: ", ")
         }
     }
 }

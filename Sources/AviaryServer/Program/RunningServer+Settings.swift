@@ -131,6 +131,7 @@ extension QuorumSettings {
         epochPatience = limits.epochPatience
         greetingTimeout = limits.greetingTimeout
         leaderTimeout = limits.leaderTimeout
+        serverCount = limits.serverCount
         let least = limits.resendDelayMin ?? resendDelay.lowerBound
         resendDelay = least...max(least, limits.resendDelayMax ?? resendDelay.upperBound)
         if let count = limits.snapshotSynchronizationsMax {

@@ -80,6 +80,7 @@ extension ConfigurationKey {
         .javaNumber("aviary.leaderTimeoutMs", .fromZero) {
             $0.quorumLimits.leaderTimeout = $1 == 0 ? 0 : max(50, $1)
         },
+        .javaNumber("aviary.serverCount", .fromZero) { $0.quorumLimits.serverCount = Int($1) },
         .javaNumber("quorumCnxnTimeoutMs", .fromMinusOne) {
             $0.quorumLimits.greetingTimeout = $1 > 0 ? $1 : nil
         },
