@@ -7,17 +7,25 @@ import json
 import pathlib
 import shutil
 import subprocess
+import threading
 from collections.abc import Callable
 from typing import Any
 
 import pytest
+from kazoo.exceptions import KazooException, NoAuthError
+from kazoo.security import make_digest_acl
 
-from harness import mixed_writes, places, snapshot_files, trees
+from harness import clients, mixed_writes, places, snapshot_files, trees
+from harness.ensemble import Ensemble
 from harness.server import Server
 from harness.waiting import eventually
+from test_backup import Backup
+from test_change import Launcher
+from test_takeover import Replacer, taken
 
 pytestmark = pytest.mark.ours
 w = trees.w
+OWN_ACL = [make_digest_acl("owner", "secret", all=True)]
 Aviary = Callable[..., tuple[int, str, str]]
 
 
@@ -43,24 +51,25 @@ class Trial:
     def __init__(self, kind: str, folder: pathlib.Path, started: list[Any], aviary: Aviary) -> None:
         self.folder, self.started, self.aviary = folder, started, aviary
         self.numbers = itertools.count()
-        self.members = [f"server.{number}=127.0.0.1:{places.free_port()}:{places.free_port()}{role}"
+        self.ports = {number: places.free_port() for number in (1, 2)}
+        self.members = [f"server.{number}=127.0.0.1:{places.free_port()}:{places.free_port()}{role};{self.ports[number]}"
                         for number, role in ((1, ""), (2, ":observer"))]
         self.config = {**trees.SUPER_DIGEST, "standaloneEnabled": "false", "reconfigEnabled": "true"}
         config = {**self.config, "snapCount": 50, "preAllocSize": 64, "forceSync": "no"}
-        self.leader = Server(kind, folder / "leader", places.free_port(), config, identity=1, members=self.members,
+        self.leader = Server(kind, folder / "leader", self.ports[1], config, identity=1, members=self.members,
                              properties=["znode.container.checkIntervalMs=100"])
         started.append(self.leader)
         self.load = mixed_writes.MixedWrites(self.leader.start().wait_serving(), seed=1)
         self.opened = self.opened_without_acl = 0
 
-    def new_server(self, config: dict[str, str], **more: Any) -> Server:
-        self.started.append(Server("aviary", self.folder / f"ours-{next(self.numbers)}", places.free_port(), config, **more))
+    def new_server(self, config: dict[str, str], port: int = 0, **more: Any) -> Server:
+        self.started.append(Server("aviary", self.folder / f"ours-{next(self.numbers)}", port or places.free_port(), config, **more))
         return self.started[-1]
 
     def round(self, snapshot_count: int) -> None:
         """Lets a server join and a backup begin under load. Then compares them, and the newest snapshots, with the leader's tree."""
         before = set(snapshot_files.files(self.leader.data, "snapshot"))
-        joiner = self.new_server(self.config, identity=2, members=self.members).start()
+        joiner = self.new_server(self.config, self.ports[2], identity=2, members=self.members).start()
         backup = joiner.folder / "backup"
         with open(joiner.folder / "backup.log", "w") as log:
             copying = subprocess.Popen([places.aviary_binary(), "backup", backup, "--server", self.leader.address],
@@ -153,7 +162,82 @@ def test_a_znode_whose_acl_is_lost_is_closed_and_all_others_are_served(kind: str
     assert trees.get(session, "/other")[0] == b"data"
     assert trees.get(session, "/lost") == trees.acl(session, "/lost") == trees.create(session, "/lost/child") == -5
     if kind == "aviary":
-        assert "no ACL for /lost" in server.log
+        assert "no ACL for /lost" in server.log and "/lost has no known ACL" in server.word("mntr")
         root = mixed_writes.administrator(server)
         assert root.call(w.SET_ACL, w.Out().string("/lost").acl(w.OPEN_ACL).int(-1).bytes()).err == 0
-        assert trees.get(session, "/lost")[0] == b"data"
+        assert trees.get(session, "/lost")[0] == b"data" and "no known ACL" not in server.word("mntr")
+
+
+class BusyLock(threading.Thread):
+    """Takes and frees a lock whose znode alone has its ACL, and counts the turns in /turns."""
+
+    def __init__(self, addresses: str) -> None:
+        super().__init__(daemon=True)
+        self.client = clients.kazoo(addresses, timeout=30.0, auth_data=[("digest", "owner:secret")])
+        self.client.create("/turns", b"0")
+        self.client.create("/lock")
+        self.turns, self.over = 0, False
+        self.start()
+
+    def run(self) -> None:
+        while not self.over:
+            try:
+                held = self.client.create("/lock/holder-", acl=OWN_ACL, ephemeral=True, sequence=True)
+                self.client.set("/turns", b"%d" % (self.turns + 1))
+                self.turns += 1
+                self.client.delete(held)
+            except KazooException:
+                # After a lost connection, the lock may be held.
+                eventually(lambda: [[self.client.delete(f"/lock/{name}") for name in self.client.get_children("/lock")]], 120)
+
+    def goes_on(self) -> int:
+        before = self.turns
+        eventually(lambda: self.turns > before + 20, 120, "more turns of the lock")
+        return self.turns
+
+    def end(self) -> None:
+        self.over = True
+        self.join(120)
+        clients.let_go(self.client)
+
+
+@pytest.mark.budget(400)
+def test_a_busy_lock_under_its_own_acl_comes_over_and_goes_back(tmp_path: pathlib.Path, make_ensemble: Callable[..., Ensemble],
+                                                                make_server: Callable[..., Server], kazoo: Callable[..., Any]) -> None:
+    """The whole way of a new user: three servers of Apache ZooKeeper are taken over, backed up, restored and given back."""
+    aviary = Launcher(tmp_path)
+    ensemble = make_ensemble(["apache"] * 3, config={"snapCount": 200, "preAllocSize": 256}).start().wait_ready()
+    client = kazoo(ensemble.addresses)
+    # Apache ZooKeeper writes these znodes after the ACLs, and some of them before the lock.
+    for top in "abcdefghijklmnopqrstuvwxyz":
+        many = client.transaction()
+        for path in [f"/{top}", *(f"/{top}/{number}" for number in range(400))]:
+            many.create(path)
+        many.commit()
+    lock, replacer, copy = BusyLock(ensemble.addresses), Replacer(tmp_path, ensemble), Backup(tmp_path / "backup", "--server", ensemble.addresses)
+    try:
+        eventually(lambda: [file for each in ensemble for file in snapshot_files.files(each.data, "snapshot")[-1:]
+                            if snapshot_files.without_acl(file)], 200, "a snapshot without the ACL of the lock", every=0.2)
+        taken(aviary, ensemble, replacer, "aviary")
+        copy.start()
+        turns = lock.goes_on()
+        copy.has(ensemble.leader().zxid())
+        copy.stop()
+        restored = make_server("aviary", folder="restored")
+        aviary.do("restore", copy.folder, "--into", restored.data)
+        assert int(trees.get(restored.start().wait_serving().session(), "/turns")[0]) >= turns
+        taken(aviary, ensemble, replacer, "apache", "--back")
+        lock.goes_on()
+        held = lock.client.create("/kept", acl=OWN_ACL)
+    finally:
+        lock.end()
+        replacer.end()
+        if copy.process:
+            copy.process.kill()
+    with pytest.raises(NoAuthError):
+        kazoo(ensemble.addresses).get(held)
+    for server in ensemble:
+        session = server.session()
+        trees.sync(session)
+        assert int(trees.get(session, "/turns")[0]) >= lock.turns and len(trees.children(session, "/z")) == 400
+        assert "zk_digest_mismatches_count\t0" in server.word("mntr")

@@ -17,10 +17,10 @@ class Authority:
         self.folder = pathlib.Path(folder)
         self.folder.mkdir(parents=True, exist_ok=True)
         self.key, self.certificate = self.folder / f"{name}.key", self.folder / f"{name}.pem"
-        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-keyout", self.key, "-out",
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "90", "-keyout", self.key, "-out",
             self.certificate, "-subj", subject or f"/CN=test authority {name}")
 
-    def issue(self, name, subject, hosts="DNS:localhost,IP:127.0.0.1", algorithm="rsa:2048", days=30):
+    def issue(self, name, subject, hosts="DNS:localhost,IP:127.0.0.1", algorithm="rsa:2048", days=90):
         """Returns the files (certificate, key) for a subject such as /C=DE/O=Birds/CN=name.
 
         Without `hosts`, the certificate has version 1, as `openssl x509 -req` creates it by default. With -1 `days`, it has expired.
@@ -40,7 +40,7 @@ class Authority:
         extension.write_text("basicConstraints=critical,CA:TRUE\n")
         request = run("openssl", "x509", "-x509toreq", "-in", other.certificate, "-signkey", other.key)
         other.certificate.write_bytes(run("openssl", "x509", "-req", "-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial",
-                                          "-days", 30, "-extfile", extension, input=request))
+                                          "-days", 90, "-extfile", extension, input=request))
 
     def pem_store(self, certificate, key, password=None):
         """Returns one file with the key and the certificate chain, as Apache ZooKeeper needs it."""

@@ -47,7 +47,7 @@ class MixedWrites:
     def __init__(self, server: Server, seed: int) -> None:
         self.server, self.random = server, random.Random(seed)
         self.succeeded: set[int] = set()
-        self.observer = f"server.9=127.0.0.1:{places.free_port()}:{places.free_port()}:observer"
+        self.observer = f"server.9=127.0.0.1:{places.free_port()}:{places.free_port()}:observer;{places.free_port()}"
         self.sessions = [administrator(server) for _ in range(3)]
         fillers = [multi([create(top), *(create(f"{top}/{number}") for number in range(FILLER_SIZE))]) for top in FILLERS]
         for request in [*map(create, FOLDERS), *fillers]:
