@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test func `only settings with an effect differ`() throws {
-        try withFolder(["zoo.cfg": "dataDir=data\nsnapCount=7\n"]) { folder in
+        try withFolder(["zoo.cfg": "dataDir=data\nsnapCount=7\n"]) { folder throws in
             func differences(_ options: [String], in place: String? = nil) throws -> String? {
                 let usual = ["-Djute.maxbuffer=5000", "-Dzookeeper.snapCount=5", "-Dother=1"]
                 let old = RunningSettings(KeptSettingsTests.java(usual, in: folder), "zoo.cfg")
