@@ -2,10 +2,8 @@
 import contextlib
 import os
 import pathlib
-import pty
 import re
 import resource
-import signal
 import socket
 import subprocess
 import sys
@@ -106,13 +104,12 @@ def test_log_that_is_not_read_stops_no_answers_and_counts_its_losses(make_server
     assert lines[-1].endswith(b"stopping\n")
 
 
-def test_logs_follows_a_rotation_and_sighup_ends_no_server(aviary: Callable[..., tuple[int, str, str]], tmp_path: pathlib.Path) -> None:
+def test_logs_follows_a_rotation(aviary: Callable[..., tuple[int, str, str]], tmp_path: pathlib.Path) -> None:
     port = places.free_port()
     assert aviary("up", "--detach", "-n", "1", "--port", str(port))[0] == 0
     log = tmp_path / "home/local/1/server.log"
     pid = int(log.with_suffix(".pid").read_text())
     log.rename(log.with_suffix(".log.1"))
-    os.kill(pid, signal.SIGHUP)
     zkwire.four_letter_word("127.0.0.1", port, "ruko")
     eventually(lambda: "'ruko'" in aviary("logs")[1], 20, "the new line")
     assert "'ruko'" not in log.with_suffix(".log.1").read_text()
@@ -127,17 +124,6 @@ def test_copy_of_the_log_follows_a_rotation(make_server: MakeServer, tmp_path: p
     copy.touch()
     send(server, b"ruko")
     assert "'ruko'" in copy.read_text() and "serving alone" not in copy.read_text()
-
-
-def test_server_in_a_terminal_ends_with_it(make_server: MakeServer) -> None:
-    server = make_server()
-    terminal, inner = pty.openpty()
-    server.process = subprocess.Popen(["setsid", "--ctty", "env", "--default-signal=HUP", places.aviary_binary(), "server", server.cfg],
-                                      stdin=inner, stdout=inner, stderr=inner)
-    os.close(inner)
-    server.wait_serving()
-    os.close(terminal)
-    assert server.process.wait(30) == -signal.SIGHUP
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the server needs a network of its own")

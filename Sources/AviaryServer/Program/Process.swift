@@ -29,15 +29,6 @@ enum ServerProcess {
         unsafe setrlimit(resource, &limit)
     }
 
-    /// Keeps SIGHUP from ending a server that has no terminal.
-    ///
-    /// Tools send it to a service after they have rotated its log. With a terminal, it says that the
-    /// user has left.
-    static func outliveHangups() {
-        let terminal = unsafe open("/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)
-        if terminal >= 0 { close(terminal) } else { signal(SIGHUP, SIG_IGN) }
-    }
-
     /// Writes the process id to the file descriptor that the launcher passes in `AVIARY_PID_FD`.
     ///
     /// The launcher could write it itself, but it may be killed between the start and that moment.

@@ -42,10 +42,7 @@ package enum ServerProgram {
             ServerProgram.complain(line, level, log)
         }
         ServerProcess.prepare()
-        if guest == nil {
-            ServerProcess.outliveHangups()
-            ServerProcess.announce()
-        }
+        if guest == nil { ServerProcess.announce() }
         defer {
             LogOutput.standard.finish()
             log.copy?.finish()
