@@ -155,7 +155,7 @@ struct MembershipCrashTests {
     /// A disk whose log ends with the membership change.
     private static func diskWithChange() throws -> PreparedDisk {
         let prepared = try PreparedDisk()
-        try prepared.writeSnapshot(.zero)
+        try prepared.writeSnapshot(Zxid(next.version - 1))
         var log = TransactionLog(
             in: ScriptedLeader.directories.logs, of: prepared.fileSystem, options: .init())
         log.append(transaction(next))

@@ -10,7 +10,7 @@ struct SnapshotCommand: ParsableCommand {
         commandName: "snapshot",
         abstract: "Show the znodes in a server's newest snapshot, one a line.",
         discussion: """
-            It takes no snapshot; 'aviary backup' keeps a copy of the data. The server may run \
+            It takes no snapshot; 'aviary backup DIR' keeps a copy of the data. The server may run \
             meanwhile. Later changes are in its log: aviary log. Without --values, only the size of \
             data is shown.
             """)

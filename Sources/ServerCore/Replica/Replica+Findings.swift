@@ -26,7 +26,7 @@ extension Replica {
                 var damage = error
                 damage.advice +=
                     ". This server has no others: restore a backup, or what comes before the "
-                    + "damage, with 'aviary restore'"
+                    + "damage, with 'aviary restore DIR'"
                 throw damage
             }
             guard error.lacksHistory, !isAlone else { throw error }
