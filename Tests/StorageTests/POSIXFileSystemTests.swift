@@ -126,6 +126,25 @@ struct POSIXFileSystemTests {
         _ = try other.prepareAlone(in: scratch.fileSystem)
     }
 
+    #if os(Linux)
+        @Test func `a copy of the descriptor does not keep a released lock`() throws {
+            let scratch = try Scratch()
+            var lock: DirectoryLock? = try DirectoryLock(
+                path: scratch.path, refusal: "", advice: "")
+            var (directory, other) = (stat(), stat())
+            #expect(unsafe stat(scratch.path, &directory) == 0 && lock != nil)
+            // A child that is being started has such a copy.
+            let copies = (3..<CInt(4096)).filter {
+                unsafe fstat($0, &other) == 0 && other.st_ino == directory.st_ino
+                    && other.st_dev == directory.st_dev
+            }.map { fcntl($0, F_DUPFD_CLOEXEC, 0) }
+            defer { for copy in copies { close(copy) } }
+            #expect(!copies.isEmpty)
+            lock = nil
+            _ = try DirectoryLock(path: scratch.path, refusal: "is in use", advice: "")
+        }
+    #endif
+
     @Test func `a history on a real disk is recovered`() throws {
         let scratch = try Scratch()
         let directories = DataDirectories(data: scratch.path + "/data")

@@ -103,6 +103,8 @@ package struct ChangeLock: ~Copyable, Sendable {
 
     deinit {
         ftruncate(descriptor, 0)
+        // A child that another thread is starting has a copy of the descriptor.
+        _ = flock(descriptor, LOCK_UN)
         _ = Platform.close(descriptor)
     }
 

@@ -25,7 +25,7 @@ package final class DirectoryLock: Sendable {
                         path, "is in use by another server process",
                         advice: "stop that server first, or give this server its own dataDir"))
             } catch {
-                for descriptor in descriptors { _ = close(descriptor) }
+                descriptors.forEach(Self.release)
                 throw error
             }
         }
@@ -41,8 +41,13 @@ package final class DirectoryLock: Sendable {
         descriptors = [try Self.take(path, refusal, advice: advice)]
     }
 
-    deinit {
-        for descriptor in descriptors { _ = close(descriptor) }
+    deinit { descriptors.forEach(Self.release) }
+
+    /// Unlocks first: a child that another thread is starting has a copy of the descriptor until it
+    /// runs its program, and that copy would keep the lock.
+    private static func release(_ descriptor: Int32) {
+        _ = flock(descriptor, LOCK_UN)
+        _ = close(descriptor)
     }
 
     private static func take(
