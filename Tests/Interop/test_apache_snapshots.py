@@ -26,6 +26,7 @@ from test_takeover import Replacer, taken
 pytestmark = pytest.mark.ours
 w = trees.w
 OWN_ACL = [make_digest_acl("owner", "secret", all=True)]
+LOCK = "/y/lock"
 Aviary = Callable[..., tuple[int, str, str]]
 
 
@@ -175,20 +176,20 @@ class BusyLock(threading.Thread):
         super().__init__(daemon=True)
         self.client = clients.kazoo(addresses, timeout=30.0, auth_data=[("digest", "owner:secret")])
         self.client.create("/turns", b"0")
-        self.client.create("/lock")
+        self.client.create(LOCK)
         self.turns, self.over = 0, False
         self.start()
 
     def run(self) -> None:
         while not self.over:
             try:
-                held = self.client.create("/lock/holder-", acl=OWN_ACL, ephemeral=True, sequence=True)
+                held = self.client.create(f"{LOCK}/holder-", acl=OWN_ACL, ephemeral=True, sequence=True)
                 self.client.set("/turns", b"%d" % (self.turns + 1))
                 self.turns += 1
                 self.client.delete(held)
             except KazooException:
                 # After a lost connection, the lock may be held.
-                eventually(lambda: [[self.client.delete(f"/lock/{name}") for name in self.client.get_children("/lock")]], 120)
+                eventually(lambda: [[self.client.delete(f"{LOCK}/{name}") for name in self.client.get_children(LOCK)]], 120)
 
     def goes_on(self) -> int:
         before = self.turns
@@ -208,7 +209,7 @@ def test_a_busy_lock_under_its_own_acl_comes_over_and_goes_back(tmp_path: pathli
     aviary = Launcher(tmp_path)
     ensemble = make_ensemble(["apache"] * 3, config={"snapCount": 200, "preAllocSize": 256}).start().wait_ready()
     client = kazoo(ensemble.addresses)
-    # Apache ZooKeeper writes these znodes after the ACLs, and some of them before the lock.
+    # Apache ZooKeeper writes these znodes after the ACLs, and most of them before the lock.
     for top in "abcdefghijklmnopqrstuvwxyz":
         many = client.transaction()
         for path in [f"/{top}", *(f"/{top}/{number}" for number in range(400))]:
