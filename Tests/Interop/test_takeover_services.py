@@ -1,5 +1,6 @@
 """`aviary takeover --services`: aviary itself ends and starts the servers, as processes and systemd services, here and on other hosts."""
 import contextlib
+import http.client
 import os
 import pathlib
 import pty
@@ -278,6 +279,16 @@ def test_a_loop_that_was_typed_in_a_terminal_is_found_when_the_server_ends(make_
         os.waitpid(shell, 0)
 
 
+def shows_settings(host: str) -> bool:
+    """Whether the AdminServer at a host answers the questions of a takeover."""
+    for name in ("configuration", "system_properties"):
+        with contextlib.closing(http.client.HTTPConnection(host, 8080, timeout=30)) as connection:
+            connection.request("GET", f"/commands/{name}")
+            if connection.getresponse().status != 200:
+                return False
+    return True
+
+
 def test_servers_on_other_hosts_are_replaced_by_ssh(tmp_path_factory, make_ensemble, launcher):
     try:
         machines = namespaces.Hosts(tmp_path_factory.mktemp("hosts"), 3)
@@ -292,6 +303,8 @@ def test_servers_on_other_hosts_are_replaced_by_ssh(tmp_path_factory, make_ensem
             server.write_files()
             started_by_hand(server, "ip", "netns", "exec", machines.all[number])
         eventually(lambda: all(server.mode() for server in ensemble), 60, "an ensemble")
+        # An AdminServer starts after its server, and needs seconds for its first answer on a busy machine.
+        eventually(lambda: all(shows_settings(server.host) for server in ensemble), 120, "the AdminServers")
         addresses = ",".join(server.address for server in ensemble)
         code, _, err = launcher("takeover", addresses, "--plan")
         assert code == 2 and re.search("server 1, 2, 3: .*snapCont", err) and "server 1, 2, 3: only the settings that the AdminServer shows" in err, err
