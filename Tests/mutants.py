@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs each mutant of Sources/AviaryMutants in the simulator, in five ranges of seeds, and prints what has noticed it and when.
+"""Runs each mutant of Sources/Base/AviaryMutants in the simulator, in five ranges of seeds, and prints what has noticed it and when.
 
     Tests/mutants.py [--verdict] SIMULATE [SEEDS] [NAME ...]
 

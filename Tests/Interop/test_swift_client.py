@@ -13,7 +13,7 @@ from harness.certificates import Authority
 PROVIDER = "org.apache.zookeeper.server.auth."
 PASSWORD = "bobsecret"
 APPLICATION = places.ROOT / "Tests/Interop/application"
-EXAMPLES = [*(places.ROOT / "Tests").glob("Aviary*Tests/Examples/*.swift"), *(APPLICATION / "Sources/Application").rglob("*.swift")]
+EXAMPLES = [*(places.ROOT / "Tests").glob("Client/Aviary*Tests/Examples/*.swift"), *(APPLICATION / "Sources/Application").rglob("*.swift")]
 
 
 @pytest.fixture(scope="module")
@@ -75,7 +75,7 @@ def test_links_in_the_documentation_of_the_library_have_targets(build, tmp_path,
     triple = json.loads(swift(build, "swiftc", "-print-target-info"))["target"]["triple"]
     swift(build, "swift-symbolgraph-extract", "-module-name", module, "-target", triple, "-output-dir", tmp_path,
           "-minimum-access-level", "public")
-    done = subprocess.run(["docc", "convert", places.ROOT / f"Sources/{module}/{module}.docc", "--additional-symbol-graph-dir", tmp_path, "--output-path", tmp_path / "pages",
+    done = subprocess.run(["docc", "convert", places.ROOT / f"Sources/Client/{module}/{module}.docc", "--additional-symbol-graph-dir", tmp_path, "--output-path", tmp_path / "pages",
                            "--fallback-display-name", module, "--fallback-bundle-identifier", module],
                           text=True, capture_output=True)
     assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done.stdout + done.stderr

@@ -1,0 +1,362 @@
+import Ensembles
+import AviaryRecords
+import DataHistory
+import Salvage
+import ServerHosts
+import ServerProbes
+import Specs
+import Storage
+
+/// Lets an ensemble of the launcher continue from the disks that are left.
+///
+/// All its servers get the same history. In the place of each lost server starts a new one, if its
+/// host can be reached.
+struct ManagedRecovery {
+    /// What is to be done.
+    struct Request {
+        var lost: Set<ServerID>
+        /// Backups and copies of data directories.
+        var copies: [String]
+        var isLossAccepted: Bool
+        /// The words of this command, without those that name the lost servers.
+        var command: String
+        var home: EnsembleHome
+    }
+
+    /// The bill, with the disks that it is about.
+    struct Finding {
+        var disks: DisksLeft
+        var bill: LossBill
+        /// The text of the bill; nil if it has to be made.
+        fileprivate var known: BillText?
+
+        var text: BillText { known ?? BillText(bill, disks) }
+    }
+
+    let found: ManagedEnsemble
+    let request: Request
+    /// What an interrupted attempt has noted.
+    private let note: RecoveryNote?
+    private var folder: EnsembleFolder { found.folder }
+
+    init(_ found: ManagedEnsemble, _ request: Request) {
+        self.found = found
+        self.request = request
+        note = found.folder.recoveryNote.flatMap { RecoveryNote($0) }
+    }
+
+    // MARK: Looking
+
+    /// Reads all disks, and decides.
+    ///
+    /// Servers may run meanwhile.
+    func look() throws -> Finding {
+        do { return try examine() } catch let refusal as LostMajority.Refusal {
+            throw RecoveryRefusal(problems: [:], command: request.command, isManaged: true)
+                .complaint(refusal)
+        }
+    }
+
+    /// Does the same, but passes on that an interrupted recovery was in vain.
+    private func examine() throws -> Finding {
+        RemoteSite.connect(found.servers)
+        do { try found.completeRestore() } catch {
+            // The disks that are left still show the best history.
+            Program.note("an interrupted restore cannot be completed: \(error)")
+        }
+        var disks = DisksLeft()
+        var inForce: [Membership] = []
+        let identities = [folder.identity, folder.nextIdentity].compactMap { $0 }
+        for files in found.servers {
+            let id = ServerID(Int64(files.server.id))
+            if let problem = files.site.problem {
+                disks.miss(id, because: problem)
+                continue
+            }
+            do throws(StorageError) {
+                if folder.nextIdentity != nil { try DataSwitch(files).settle() }
+            } catch {
+                disks.miss(id, because: "\(error.path) \(error.message)")
+                continue
+            }
+            disks.add(
+                id, DataDirectories(data: files.dataDirectory, dataLog: files.server.dataLogDir),
+                in: files.fileSystem, of: identities)
+            if let members = files.members { inForce.append(members) }
+        }
+        // A copy from before an earlier recovery is still one of this ensemble.
+        let known = identities + folder.formerIdentities
+        for path in request.copies { try disks.add(copy: path, of: known) }
+        for path in folder.backups where !request.copies.map(Program.absolute).contains(path) {
+            disks.tryToAdd(backup: path, of: known)
+        }
+        if inForce.isEmpty { inForce = [try found.spec.membership()] }
+        var disaster = LostMajority(
+            inForce: inForce, remains: disks.remains, isServing: isServing, answering: answering,
+            unreachable: Set(hidden.map { ServerID(Int64($0.server.id)) }))
+        if folder.nextIdentity != nil { disaster.attempt = note?.attempt ?? .unknown }
+        do throws(LostMajority.Refusal) {
+            var bill = try disaster.bill(without: request.lost)
+            if bill.isRepeated, note == nil {
+                Program.note(
+                    "an earlier release has begun this recovery. What it has said of missing writes "
+                        + "still holds")
+                let best = disks.remains[bill.source]
+                bill = LossBill(
+                    source: bill.source, last: best.last, time: best.time, isEmpty: false)
+                bill.isRepeated = true
+            }
+            if let attempt = disaster.attempt, bill.isRepeated {
+                noteLater(disks, than: &bill, attempt)
+            }
+            return Finding(disks: disks, bill: bill, known: bill.isRepeated ? note?.text : nil)
+        } catch {
+            if case .returned = error { throw error }
+            throw RecoveryRefusal(
+                problems: disks.problems, command: request.command, isManaged: true
+            ).complaint(error)
+        }
+    }
+
+    /// Says which servers have come back with writes that the interrupted attempt has not seen.
+    private func noteLater(
+        _ disks: DisksLeft, than bill: inout LossBill, _ attempt: LostMajority.Attempt
+    ) {
+        for (remains, source) in zip(disks.remains, disks.sources)
+        where !attempt.hasWritten(remains) && remains.last > bill.last {
+            bill.isEmpty = false
+            Program.note(
+                "\(source.name) is back, and has writes up to \(remains.last) that the interrupted "
+                    + "recovery leaves out. They stay in its data directory, in before-recovery-N")
+        }
+    }
+
+    /// Whether any server has a leader.
+    ///
+    /// The others may be unreachable only from this machine.
+    private var isServing: Bool {
+        found.status().servers.contains { $0.mode != nil && $0.mode != "read-only" }
+    }
+
+    /// The servers on hosts that cannot be reached.
+    private var hidden: [ServerFolder] { found.servers.filter { $0.site.problem != nil } }
+
+    /// The servers on hosts that cannot be reached by ssh, but whose client ports answer.
+    private var answering: Set<ServerID> {
+        let hidden = hidden
+        let answers = ServerPlace.ask(
+            "srvr",
+            hidden.map { ServerPlace(host: $0.clientHost, port: $0.server.ports.client) })
+        let alive = zip(hidden, answers).filter { !($1 ?? "").isEmpty }
+        return Set(alive.map { ServerID(Int64($0.0.server.id)) })
+    }
+
+    // MARK: Recovering
+
+    /// The bill of an interrupted attempt that has only the start left; nil if there is none.
+    ///
+    /// The record has the new servers already, and not those that were lost.
+    var settled: BillText? {
+        guard let note, note.lost == request.lost, !note.lost.isEmpty,
+            !found.spec.servers.contains(where: isLost)
+        else { return nil }
+        return note.text
+    }
+
+    /// Stops the servers that are left, and starts the ensemble from their history.
+    ///
+    /// Call it while no other command changes the ensemble. `show` is called with the bill before
+    /// anything is replaced.
+    ///
+    /// - Returns: The ensemble, and the servers that were started.
+    func run(show: (BillText) -> Void) throws -> (ManagedEnsemble, started: [Int]) {
+        if let settled {
+            show(settled)
+            return try start(found.spec, after: note?.attempt.bill.last ?? .zero)
+        }
+        let first: Finding
+        do { first = try examine() } catch LostMajority.Refusal.returned(let replaced) {
+            throw try undo(on: replaced)
+        }
+        guard first.bill.isEmpty || request.isLossAccepted else {
+            show(first.text)
+            throw Complaint(
+                "nothing was changed. To continue without these writes: \(request.command)"
+                    + RecoverCommand.option(lost: request.lost) + " --accept-loss")
+        }
+        let identity = folder.identity
+        let running = found.servers.filter { ServerProcess($0).pid != nil }.map(\.server.id)
+        try found.stop(running, restarting: true)
+        do {
+            // A majority may have come back, and written something.
+            let last = running.isEmpty ? first : try look()
+            guard last.bill.last == first.bill.last, last.bill.isEmpty == first.bill.isEmpty else {
+                throw Complaint("the data has changed at this moment. Type the same again")
+            }
+            let text = last.text
+            show(text)
+            return try replace(last, text)
+        } catch {
+            // Once a server has other data, the former members must not start any more.
+            guard folder.nextIdentity == nil, folder.identity == identity else { throw error }
+            var former = found
+            for id in running { _ = try? former.start(id) }
+            throw error
+        }
+    }
+
+    /// Undoes an interrupted recovery, after a majority of the former servers has come back.
+    ///
+    /// `replaced` have the new history. Returns what the user should do next.
+    private func undo(on replaced: [ServerID]) throws -> Complaint {
+        for files in found.servers {
+            let id = ServerID(Int64(files.server.id))
+            guard files.site.problem == nil else {
+                Program.note(
+                    "the host of server \(id) does not answer. If the server does not start when the "
+                        + "host is back: aviary replace \(id)")
+                continue
+            }
+            let hasNewHistory = replaced.contains(id)
+            do {
+                try DataSwitch(files).withdraw(to: folder.identity, hasNewHistory: hasNewHistory)
+            } catch  where !hasNewHistory {
+                // One disk that is still lost must not stop a majority.
+                Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
+            }
+        }
+        try UnusedSuccessors(folder: folder, last: note?.attempt.bill.last ?? .zero)
+            .end(with: found.spec)
+        try folder.forgetNextIdentity()
+        return Complaint(
+            "servers that were lost are back, and a majority has every acknowledged write. The "
+                + "interrupted recovery was undone. Start the servers: aviary up --ensemble "
+                + folder.name)
+    }
+
+    private func replace(
+        _ finding: Finding, _ text: BillText
+    ) throws -> (ManagedEnsemble, started: [Int]) {
+        let (bill, source) = (finding.bill, finding.disks.sources[finding.bill.source])
+        let best = finding.disks.remains[bill.source]
+        guard let snapshot = best.snapshot else {
+            throw Complaint("\(source.name) has no snapshot")
+        }
+        let now = Int64(MachineProbe.time * 1000)
+        let restored = RestoredEpochs(in: request.home, at: now)
+        let history = try Continuation(
+            source.place, from: snapshot, to: best.last, after: finding.disks.latestEpoch,
+            endedSessions: bill.endsSessions ? best.sessions : [],
+            at: now, reachesAllServers: true, epochOfOthers: restored.latest)
+        restored.rememberIfPossible(history.nextEpoch)
+        // The steps of an interrupted change are for members that are gone.
+        try folder.forgetWanted()
+        let (spec, notes) = try nextSpec()
+        notes.forEach(Program.note)
+        try UnusedSuccessors(folder: folder, last: best.last).begin(spec, after: found.spec)
+        let switches = spec.servers.map {
+            DataSwitch(ServerFolder($0, of: spec, in: folder.path))
+        }
+        // Docker and systemd would start a crashed server again while it gets other data.
+        found.dismantle()
+        try folder.noteCopies()
+        do {
+            for each in switches { try each.prepare(history.write) }
+        } catch {
+            // The disk may be full.
+            for each in switches { each.abandon() }
+            throw error
+        }
+        let identity = try folder.prepareNextIdentity(noting: noted(finding, text).line)
+        for each in switches { try each.complete(as: identity) }
+        try folder.forgetCopies()
+        try found.forgetRestore()
+        try retireLost(at: best.last)
+        try folder.save(spec)
+        return try start(spec, after: bill.last)
+    }
+
+    /// Returns what the next attempt has to know if this one is interrupted.
+    private func noted(_ finding: Finding, _ text: BillText) -> RecoveryNote {
+        var options = RecoverCommand.option(lost: request.lost)
+        for path in request.copies {
+            options += " --also \(ShellWord.quoted(Program.absolute(path)))"
+        }
+        if request.isLossAccepted { options += " --accept-loss" }
+        // The first attempt knows the epoch after which all new data begins.
+        let first = note?.attempt ?? (finding.bill.isRepeated ? .unknown : nil)
+        return RecoveryNote(
+            lost: request.lost, options: String(options.dropFirst()),
+            attempt: LostMajority.Attempt(
+                bill: finding.bill,
+                latestEpoch: first?.latestEpoch ?? finding.disks.latestEpoch),
+            text: text)
+    }
+
+    /// Ends the recovery after all servers have their data, and starts them.
+    private func start(
+        _ spec: EnsembleSpec, after last: Zxid
+    ) throws -> (ManagedEnsemble, started: [Int]) {
+        try UnusedSuccessors(folder: folder, last: last).end(with: spec)
+        try folder.adoptNextIdentity()
+        try folder.markBegun()
+        var next = try ManagedEnsemble(spec, in: folder, binary: Program.path)
+        do {
+            let started = try next.start()
+            return (next, started)
+        } catch {
+            throw Complaint(
+                "all servers have their data again, but they do not start: "
+                    + "\(Complaint(error)?.description ?? String(describing: error)). When that is "
+                    + "solved, do not recover again. Type: aviary up --ensemble \(folder.name)")
+        }
+    }
+
+    /// Returns the spec with new servers in the places of the lost ones, at the same ports.
+    private func nextSpec() throws -> (spec: EnsembleSpec, notes: [String]) {
+        let lost = found.spec.servers.filter(isLost)
+        let replaceable = lost.filter { site(of: $0).problem == nil }
+        var desired = try DesiredState(folder)
+        let known = Set(desired.spec.servers.map(\.id))
+        let notes = try desired.replace(replaceable.map(\.id))
+        var spec = found.spec
+        spec.servers.removeAll(where: isLost)
+        let new = desired.spec.servers.filter { !known.contains($0.id) }
+        for (former, server) in zip(replaceable, new) {
+            var server = server
+            server.ports = former.ports
+            spec.servers.append(server)
+        }
+        spec.servers.sort { $0.id < $1.id }
+        if spec.servers.allSatisfy(\.isObserver) {
+            for place in spec.servers.indices { spec.servers[place].isObserver = false }
+        }
+        return (spec, notes)
+    }
+
+    /// Puts the files of the lost servers aside, so that no verb starts them.
+    private func retireLost(at last: Zxid) throws {
+        for server in found.spec.servers where isLost(server) {
+            try folder.rememberFormer(server)
+            try putAside(server, at: last)
+        }
+    }
+
+    private func putAside(_ server: ServerSpec, at last: Zxid) throws {
+        let files = ServerFolder(server, of: found.spec, in: folder.path)
+        if files.ensemblePath != folder.path {
+            // On this machine, a folder with this name keeps the id in memory.
+            try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
+        }
+        if files.site.problem == nil { try files.putAside(version: last.rawValue) }
+        try folder.putAside(server.id, version: last.rawValue)
+    }
+
+    private func isLost(_ server: ServerSpec) -> Bool {
+        request.lost.contains(ServerID(Int64(server.id)))
+    }
+
+    private func site(of server: ServerSpec) -> any ServerSite {
+        ServerFolder(server, of: found.spec, in: folder.path).site
+    }
+}

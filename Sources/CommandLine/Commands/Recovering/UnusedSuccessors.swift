@@ -1,0 +1,50 @@
+import Ensembles
+import AviaryRecords
+import ServerHosts
+import Specs
+import Storage
+
+/// Puts aside what interrupted recoveries have prepared for servers that the ensemble does not get.
+struct UnusedSuccessors {
+    let folder: EnsembleFolder
+    /// The end of the recovered history, after which the folders are named.
+    let last: Zxid
+
+    /// Notes the servers that `next` has and `present` has not, before they get any file.
+    ///
+    /// An interrupted attempt may have given the same id to another host.
+    func begin(_ next: EnsembleSpec, after present: EnsembleSpec) throws {
+        let new = next.servers.filter { server in !present.servers.contains { $0.id == server.id } }
+        for old in folder.successors
+        where new.contains(where: { $0.id == old.id && $0.host != old.host }) {
+            putAsideOnHost(ServerFolder(old, of: next, in: folder.path))
+        }
+        try folder.noteSuccessors(new, of: next)
+    }
+
+    /// Puts aside all noted servers that are not members of `spec`.
+    ///
+    /// Their ids are never given again. So call it only when no further attempt will choose ids.
+    func end(with spec: EnsembleSpec) throws {
+        for server in folder.successors
+        where !spec.servers.contains(where: { $0.id == server.id }) {
+            let files = ServerFolder(server, of: spec, in: folder.path)
+            putAsideOnHost(files)
+            if files.ensemblePath != folder.path {
+                // On this machine, a folder with this name keeps the id in memory.
+                try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
+            }
+            try folder.putAside(server.id, version: last.rawValue)
+        }
+        try folder.forgetSuccessors()
+    }
+
+    /// Moves the folder away on its host.
+    ///
+    /// A failure is only reported, and the recovery goes on.
+    private func putAsideOnHost(_ files: ServerFolder) {
+        do { try files.putAside(version: last.rawValue) } catch {
+            Program.note("\(files.path) on \(files.server.host) stays, but is not used: \(error)")
+        }
+    }
+}

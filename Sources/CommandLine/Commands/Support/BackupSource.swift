@@ -1,0 +1,167 @@
+import ArgumentParser
+import Ensembles
+import AviaryRecords
+import Backups
+import Configuration
+import ServerHosts
+import ServerProbes
+import Specs
+import Storage
+
+/// The ensemble that a backup copies.
+struct BackupSource: ParsableArguments {
+    @Option(
+        name: [
+            .customLong("server"), .customLong("server", withSingleDash: true), .customShort("s"),
+        ],
+        help: "HOST:PORT,... of all servers of an ensemble, instead of one of this machine.")
+    var server: String?
+
+    @Option(
+        name: .long,
+        help: """
+            File with user:password, if only some users may read the members; with the \
+            administrator's, the backup also gets the addresses of clients.
+            """,
+        completion: .file())
+    var credential: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+
+    @Option(
+        name: .long, help: "The spec of servers that aviary does not start.",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @Option(
+        name: .long,
+        help: "The zoo.cfg of a server, if its ensemble has TLS or passwords between the servers.",
+        completion: .file(extensions: ["cfg"]))
+    var config: String?
+
+    func validate() throws {
+        let count = [spec, config, server, ensemble.name].count { $0 != nil }
+        guard count <= 1 else {
+            throw ValidationError("name one ensemble: --ensemble, --server, --spec or --config")
+        }
+    }
+
+    /// Returns the members of the ensemble at this time.
+    func find() async throws -> ObservedEnsemble {
+        if let config { return try BackupSource.ensemble(of: config) }
+        if let server {
+            let existing = ExistingServers(
+                sources: [server], credential: credential, areAddresses: true)
+            if let alone = try existing.standalone() {
+                throw Complaint(
+                    "the server at \(alone.text) is standalone, and no observer can follow it. Copy "
+                        + "its data directory instead: cp -a")
+            }
+            var found = try BackupSource.ensemble(
+                try await existing.imported(as: "backup").spec, server)
+            // A server does not tell its clients how the servers know each other.
+            found.advice =
+                "If the servers have TLS or passwords for each other, name the zoo.cfg of one: --config"
+            return found
+        }
+        let found: ManagedEnsemble
+        switch try own() {
+        case .managed(let own): found = own
+        case .external(let spec): return try BackupSource.ensemble(spec, spec.name)
+        }
+        let name = found.folder.name
+        var spec = found.spec
+        spec.config = found.folder.given(of: spec) + spec.config
+        var ensemble = try BackupSource.ensemble(spec, name)
+        ensemble.formerIdentities = found.folder.formerIdentities
+        if spec.runtime == "docker", let server = found.servers.first {
+            try ensemble.run(beside: server)
+        }
+        return ensemble
+    }
+
+    enum Known {
+        case managed(ManagedEnsemble)
+        case external(EnsembleSpec)
+    }
+
+    /// Returns the ensemble of the spec, or of this machine.
+    func own() throws -> Known {
+        var options = ensemble
+        if let spec {
+            let read = try SpecFile.read(spec)
+            if read.runtime == "external" { return .external(read) }
+            options.name = read.name
+        }
+        return .managed(try options.find())
+    }
+
+    /// The name of the ensemble; nil if aviary does not start its servers.
+    var managedName: String? {
+        guard config == nil, server == nil, case .managed(let found)? = try? own() else {
+            return nil
+        }
+        return found.folder.name
+    }
+
+    /// Removes the network of a stopped ensemble: `aviary down` could not while the backup used it.
+    func tidy(_ container: NetworkContainer) {
+        guard case .managed(var found)? = try? own() else { return container.removeNetwork() }
+        // No server starts meanwhile.
+        try? found.exclusively(for: "backup") { found in
+            if found.isStopped { container.removeNetwork() }
+        }
+    }
+
+    /// Lets the doctor know of a backup.
+    func remember(_ folder: String) {
+        guard managedName != nil, case .managed(let found)? = try? own() else {
+            try? ensemble.place.home.noteBackup(in: folder)
+            return
+        }
+        try? found.folder.noteBackup(in: folder)
+    }
+
+    private static func ensemble(_ spec: EnsembleSpec, _ name: String) throws -> ObservedEnsemble {
+        // Servers may have keys and certificates of their own. Those of one of them will do.
+        let own = spec.servers.first?.config ?? []
+        return ObservedEnsemble(
+            name: name, members: try spec.membership(),
+            settings: spec.config
+                + own.filter { entry in
+                    !spec.config.contains { $0.key == entry.key }
+                })
+    }
+
+    static func text(_ path: String) throws -> String {
+        guard let bytes = try AtomicFile.read(path, in: POSIXFileSystem()) else {
+            throw Complaint("\(path): there is no such file", .inputIsWrong)
+        }
+        return FileText.decode(bytes)
+    }
+
+    private static func ensemble(of path: String) throws -> ObservedEnsemble {
+        let parsed = ServerConfiguration.parse(try text(path), file: path).configuration
+        var members = parsed.membership
+        if let file = parsed.dynamicConfigFile {
+            let content = try text(file)
+            do throws(ConfigurationProblem) {
+                members = try DynamicFile.parse(content, file: file)
+            } catch { throw Complaint(String(describing: error), .inputIsWrong) }
+        }
+        guard !members.members.isEmpty else {
+            throw Complaint(
+                "\(path) belongs to a server that stands alone, and no observer can follow it. Copy "
+                    + "its data directory instead: cp -a", .inputIsWrong)
+        }
+        // A server may know itself by a wildcard. Its file is on its own host.
+        for place in members.members.indices where members.members[place].quorum.isWildcard {
+            members.members[place].quorum.host = "127.0.0.1"
+            members.members[place].election.host = "127.0.0.1"
+        }
+        members.version = 0
+        return ObservedEnsemble(
+            name: path, members: members,
+            settings: parsed.entries.map { ConfigEntry(key: $0.key, value: $0.value) })
+    }
+}

@@ -1,0 +1,110 @@
+import Ensembles
+import Configuration
+import ServerHosts
+import ServerProbes
+import Specs
+
+/// The console of an ensemble: the page that one of its servers shows.
+struct ConsolePlace {
+    /// The server that shows the page.
+    let server: Int
+    private(set) var host: String
+    private(set) var port: Int
+    private let scheme: String
+    /// Whether a browser on this machine can open the page at once.
+    ///
+    /// Otherwise a relay leads there: the server is in a container, or answers only its own host.
+    private(set) var isDirect: Bool
+    private let isOnOtherHost: Bool
+
+    /// The address for a browser on this machine; nil if it needs a relay.
+    var address: String? {
+        isDirect ? "\(scheme)://\(ServerPlace(host: host, port: port).text)/console" : nil
+    }
+
+    /// The address in JSON.
+    ///
+    /// That of a server on another host works as soon as a tunnel or a relay leads there.
+    var plannedAddress: String? {
+        address ?? (isOnOtherHost ? "\(scheme)://localhost:\(port)/console" : nil)
+    }
+
+    /// Returns the same page, behind a relay if it needs one.
+    ///
+    /// A server on another host also gets the findings of this machine's doctor from now on.
+    func reachable(from folder: EnsembleFolder) throws -> ConsolePlace {
+        guard !isDirect else {
+            // The page is of use without findings too, and then says where to get them.
+            if isOnOtherHost {
+                _ = try? ConsoleRelay.start(to: port, of: server, folder, isOnlyForFindings: true)
+            }
+            return self
+        }
+        var place = self
+        place.port = try ConsoleRelay.start(to: port, of: server, folder)
+        place.host = "localhost"
+        place.isDirect = true
+        return place
+    }
+
+    /// Finds the first running server that has a console; nil if there is none.
+    static func find(_ ensemble: ManagedEnsemble) -> ConsolePlace? {
+        for case (let folder, let port?) in zip(ensemble.servers, ports(of: ensemble.servers)) {
+            if let place = ConsolePlace(folder, port: port) { return place }
+        }
+        return nil
+    }
+
+    /// Returns the admin port of each server; nil for one that does not run, or has none.
+    ///
+    /// Only the server knows whether it could open its port.
+    static func ports(of servers: [ServerFolder]) -> [Int?] {
+        let running = servers.indices.filter { ServerProcess(servers[$0]).pid != nil }
+        let answers = FourLetterClient.ask(
+            running.map {
+                FourLetterClient.Question(
+                    word: "mntr", host: servers[$0].clientHost,
+                    port: servers[$0].server.ports.client)
+            })
+        var ports = [Int?](repeating: nil, count: servers.count)
+        for (index, answer) in zip(running, answers) {
+            ports[index] = ServerFigures(answer).count("zk_admin_port")
+        }
+        return ports
+    }
+
+    /// Whether the servers of this launcher will have a console.
+    static func isExpected(of ensemble: ManagedEnsemble) -> Bool {
+        ensemble.servers.contains { folder in
+            // Another program can be an earlier release, or Apache ZooKeeper.
+            guard folder.server.binary == nil else { return false }
+            let settings = settings(of: folder)
+            return settings.admin.isEnabled && settings.console.audience != .off
+        }
+    }
+
+    private static func settings(of folder: ServerFolder) -> ServerConfiguration {
+        ServerConfiguration.parse(folder.configurationText, file: folder.configurationPath)
+            .configuration
+    }
+
+    private init?(_ folder: ServerFolder, port: Int) {
+        let settings = ConsolePlace.settings(of: folder)
+        guard settings.console.audience != .off else { return nil }
+        server = folder.server.id
+        host = folder.clientHost
+        self.port = port
+        scheme = settings.admin.needsTLS ? "https" : "http"
+        isOnOtherHost = folder.spec.runtime == "ssh"
+        switch folder.spec.runtime {
+        case "docker": isDirect = false
+        case "ssh": isDirect = settings.console.audience == .all || MachineProbe.isHere(host)
+        default: isDirect = true
+        }
+    }
+
+    /// Returns the command that makes a port of another machine a port of the user's own one.
+    static func tunnel(_ port: Int, to host: String) -> String {
+        "ssh -L \(port):localhost:\(port) \(host)"
+    }
+}

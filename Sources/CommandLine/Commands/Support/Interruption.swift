@@ -1,0 +1,84 @@
+import ServerDriver
+import Dispatch
+import Synchronization
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+/// Turns Ctrl-C, SIGTERM and the end of the terminal into a condition that loops can check.
+///
+/// The first signal only asks the verb to stop. A second Ctrl-C or SIGTERM ends the program.
+final class Interruption {
+    private let arrivals = Arrivals()
+    private let sources: [any DispatchSourceSignal]
+
+    /// Takes over the signals: from now on they do not end the program by themselves.
+    init() {
+        // 'nohup aviary up &' must continue without its terminal.
+        let numbers = Interruption.isDetached ? [SIGINT, SIGTERM] : [SIGINT, SIGTERM, SIGHUP]
+        sources = SignalSources.start(numbers) { [arrivals] number in
+            arrivals.note(isFromPerson: number != SIGHUP)
+        }
+    }
+
+    deinit {
+        for source in sources { source.cancel() }
+    }
+
+    /// The signals that this program was started to ignore.
+    ///
+    /// `nohup` does that for the end of the terminal, and a shell for the commands in the background of a
+    /// script.
+    static let ignored: Set<CInt> = Set([SIGHUP, SIGINT, SIGQUIT].filter(isIgnored))
+
+    private static func isIgnored(_ number: CInt) -> Bool {
+        var action = sigaction()
+        guard unsafe sigaction(number, nil, &action) == 0 else { return false }
+        #if canImport(Darwin)
+            let handler = unsafe action.__sigaction_u.__sa_handler
+        #elseif canImport(Glibc)
+            let handler = unsafe action.__sigaction_handler.sa_handler
+        #else
+            let handler = unsafe action.__sa_handler.sa_handler
+        #endif
+        return unsafe unsafeBitCast(handler, to: Int.self) == 1
+    }
+
+    /// Whether the program was started to ignore the end of its terminal, as by `nohup`.
+    static var isDetached: Bool { ignored.contains(SIGHUP) }
+
+    /// Records the loss of the terminal, which also asks the verb to stop.
+    func note() { arrivals.note(isFromPerson: false) }
+
+    /// Whether the verb was asked to stop.
+    var hasCome: Bool { arrivals.count.withLock { $0 > 0 } }
+
+    /// Waits for the given time; returns true at once if the verb is or was asked to stop.
+    func wait(milliseconds: Int) -> Bool {
+        if hasCome { return true }
+        return arrivals.woken.wait(timeout: .now() + .milliseconds(milliseconds)) == .success
+    }
+
+    /// The state that the signal handlers share with the waiting loop.
+    private final class Arrivals: Sendable {
+        let count = Mutex(0)
+        let woken = DispatchSemaphore(value: 0)
+
+        /// Counts a request to stop.
+        ///
+        /// A closing terminal can send several signals. They count as one request.
+        func note(isFromPerson: Bool) {
+            let now = count.withLock { count in
+                count = isFromPerson ? count + 1 : max(count, 1)
+                return count
+            }
+            if now > 1, isFromPerson { _exit(ExitStatus.interrupted.rawValue) }
+            woken.signal()
+        }
+    }
+}

@@ -1,0 +1,134 @@
+import Ensembles
+import AviaryRecords
+import Backups
+import DataHistory
+import ServerHosts
+import Specs
+import Storage
+
+/// The files from which `aviary restore` reads, and their way to a moment.
+struct RestoreSource {
+    /// The path, or the server, as the user knows it.
+    let name: String
+    /// The identity of the ensemble that has written the files; nil if they do not name it.
+    let ensemble: String?
+    private(set) var restoration: Restoration
+    private var notes: [String] = []
+
+    /// Reads a backup, a data directory, a configuration, or one file.
+    init(_ path: String, to moment: Moment?) throws {
+        let backup = try BackupFolder(path, in: ShownReading(POSIXFileSystem()))
+        guard !backup.parts.isEmpty else {
+            let place = try DataOptions.findSome(path)
+            // Errors below can have this cause, so the note comes first.
+            if place.logs.isEmpty {
+                Program.note(
+                    "there is no log in \(place.name), only snapshots. If the server has a "
+                        + "dataLogDir, name its zoo.cfg")
+            }
+            try self.init(place, named: path, of: place.ensemble, to: moment)
+            return
+        }
+        let way = try backup.way(to: moment)
+        let identity = BackupFolder.ensemble(of: path, in: POSIXFileSystem())
+        try self.init(way.place, named: path, of: identity ?? way.place.ensemble, to: way.moment)
+        restoration.latestEpoch = backup.latestEpoch
+        guard case .time(let time)? = moment, restoration.leftOutCount == 0,
+            let complete = BackupStatus(of: path)?.complete
+        else { return }
+        // The status file can be older than the logs.
+        let end = max(complete, restoration.time ?? .min)
+        if time > end { notes.append("The backup has nothing from after \(HistoryText.time(end))") }
+    }
+
+    private init(_ place: DataPlace, named name: String, of ensemble: String?, to moment: Moment?)
+        throws
+    {
+        self.name = name
+        self.ensemble = ensemble
+        restoration = try Restoration(place, to: moment)
+    }
+
+    /// Chooses, among the servers and backups of an ensemble, the files that come nearest to a moment.
+    init(bestOf found: ManagedEnsemble, to moment: Moment) throws {
+        var sources: [RestoreSource] = []
+        var problems: [String] = []
+        func attempt(_ name: String, _ read: () throws -> RestoreSource) {
+            do {
+                let source = try read()
+                if !source.isForeign(to: found.folder) { sources.append(source) }
+            } catch {
+                problems.append("\n  \(name): \(Complaint(error)?.description ?? "\(error)")")
+            }
+        }
+        for files in found.servers where files.site.problem == nil {
+            let name = "server \(files.server.id)"
+            attempt(name) {
+                let place = try files.dataPlace()
+                return try RestoreSource(place, named: name, of: place.ensemble, to: moment)
+            }
+        }
+        for path in found.folder.backups {
+            attempt("the backup") { try RestoreSource(path, to: moment) }
+        }
+        guard let best = sources.max(by: { $0.restoration.target < $1.restoration.target }) else {
+            throw Complaint(
+                "no files of \(found.folder.name) lead to that moment. Name others: aviary restore "
+                    + "FOLDER --to …" + problems.joined())
+        }
+        self = best
+        if !problems.isEmpty { notes.append("These files are left out:" + problems.joined()) }
+    }
+
+    /// Whether the files are known to be those of another ensemble.
+    func isForeign(to folder: EnsembleFolder) -> Bool {
+        guard let ensemble, let own = folder.identity else { return false }
+        return ensemble != own && !folder.formerIdentities.contains(ensemble)
+    }
+
+    /// Returns the line that names both ensembles.
+    func heading(target: String) -> String {
+        let owner = ensemble.map { "ensemble \($0)" } ?? "the files do not name their ensemble"
+        return "From \(name) (\(owner)) to \(target)."
+    }
+
+    /// Says what the user must know about the files.
+    func tell(about moment: Moment?) {
+        notes.forEach(Program.note)
+        if case .zxid(let zxid)? = moment, zxid > restoration.end {
+            Program.note("\(name) has nothing from after \(restoration.end)")
+        }
+        if restoration.beginsEmpty {
+            Program.note(
+                "there is no snapshot in \(name). The logs begin with the first transaction, so the "
+                    + "history begins with an empty tree")
+        }
+        let end = restoration.partlyThrough == nil ? ". This moment does not need it" : ""
+        for error in restoration.damage {
+            let damage = DamageSearch.located(error, in: POSIXFileSystem())
+            let place = damage.offset.map { " at offset \($0)" } ?? ""
+            Program.note("\(damage.path) is damaged\(place): \(damage.message)\(end)")
+        }
+        if let warning = restoration.clock.warning { Program.note(warning) }
+    }
+}
+
+extension ServerFolder {
+    /// Lists the logs and snapshots of the server.
+    func dataPlace() throws -> DataPlace {
+        try DataPlace(
+            DataDirectories(data: dataDirectory, dataLog: server.dataLogDir),
+            in: ShownReading(fileSystem))
+    }
+}
+
+extension ManagedEnsemble {
+    /// Whether a server has znodes of clients, or files that cannot be read and may have some.
+    var mayHaveZnodes: Bool {
+        servers.contains { files in
+            guard files.site.problem == nil, let place = try? files.dataPlace() else { return true }
+            if place.logs.isEmpty, place.snapshots.isEmpty { return false }
+            return (try? Restoration(place, to: nil).hasZnodes()) ?? true
+        }
+    }
+}

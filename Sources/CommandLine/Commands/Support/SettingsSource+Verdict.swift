@@ -1,0 +1,34 @@
+import ServerDriver
+import Configuration
+import ContainerImage
+import ServerHosts
+import Storage
+
+extension SettingsSource {
+    /// What a server of Aviary would make of these settings.
+    var verdict: SettingsVerdict {
+        switch self {
+        case .file(let path):
+            let (refusal, notes) = ServerProgram.verdict(on: path)
+            return SettingsVerdict(refusal: refusal, notes: notes)
+        case .container(let variables, let arguments, let hostName, let files):
+            let situation = ContainerSituation(
+                variables: variables, arguments: arguments, hostName: hostName,
+                read: { path in
+                    ((try? AtomicFile.read(path, in: files)) ?? nil).map {
+                        String(decoding: $0, as: UTF8.self)
+                    }
+                }, list: { _ in nil })
+            let plan: ContainerPlan
+            do { plan = try ContainerPlanner.plan(situation) } catch {
+                return SettingsVerdict(refusal: error.messages.joined(separator: "\n"))
+            }
+            guard let path = plan.startedConfiguration else { return SettingsVerdict() }
+            for file in plan.files { files.add(file.text, at: file.path) }
+            let environment = ServerEnvironment { plan.variables[$0] ?? variables[$0] }
+            let (refusal, notes) = ServerProgram.verdict(
+                on: path, in: files, javaFlags: JavaWords.variable(of: environment.javaFlags))
+            return SettingsVerdict(refusal: refusal, notes: notes)
+        }
+    }
+}

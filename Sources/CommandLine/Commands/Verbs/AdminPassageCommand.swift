@@ -1,0 +1,29 @@
+import ArgumentParser
+import ServerDriver
+import ServerProbes
+
+/// The hidden verb `aviary admin-passage`: the end of an `AdminLine` on the machine of a server.
+struct AdminPassageCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "admin-passage",
+        abstract: "Connect input and output to the admin port of a server of this machine.",
+        shouldDisplay: false)
+
+    @Argument(help: "The zoo.cfg of the server.")
+    var file: String
+
+    @Argument(help: "The address of its admin port.")
+    var host: String
+
+    @Argument(help: "Its admin port.")
+    var port: Int
+
+    func run() throws {
+        try Program.run {
+            let place = ServerPlace(host: host, port: port)
+            if let problem = AdminPassage.run(to: place, configurationPath: file) {
+                throw Complaint(problem, .unreachable)
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+import ArgumentParser
+import Ensembles
+import EnsemblePlan
+import ServerHosts
+import ServerProbes
+import Specs
+import Storage
+
+/// The verb `aviary console [NAME] [--print]`.
+struct ConsoleCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "console",
+        abstract: "Open the console of an ensemble in your browser.",
+        discussion: """
+            The console is a page that every server shows at its admin port: the state of the \
+            ensemble, its znodes, sessions and locks. You are signed in as the operator.
+            """)
+
+    @Argument(
+        help: "The ensemble, as with --ensemble, or its spec.",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var name: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+
+    @Flag(name: .long, help: "Only print the address.")
+    var print = false
+
+    func run() throws {
+        try Program.run {
+            let found = try find()
+            let status = found.status()
+            guard status.servers.contains(where: { $0.mode != nil || $0.pid != nil }) else {
+                throw Complaint(
+                    "\(found.folder.name) is stopped. Start it: aviary up --ensemble "
+                        + "\(found.folder.name)", .unreachable)
+            }
+            guard let place = try ConsolePlace.find(found)?.reachable(from: found.folder),
+                let address = place.address
+            else {
+                throw Complaint(
+                    "no running server of \(found.folder.name) has a console. It needs an admin port "
+                        + "that no other program has, and no aviary.console=off: aviary logs "
+                        + "--ensemble \(found.folder.name)", .unreachable)
+            }
+            Program.show(address)
+            if !print, try open(address, found.folder) {
+                return Program.note(
+                    "Your browser opens it, signed in as the operator of \(found.folder.name).")
+            } else if let host = Browser.remoteHost {
+                Program.note(
+                    "Open it in a browser on this machine. For a browser on yours, type there: "
+                        + ConsolePlace.tunnel(place.port, to: host))
+            } else if !print {
+                Program.note(
+                    "There is no browser here. To open the address on another machine, type there: "
+                        + ConsolePlace.tunnel(place.port, to: "THIS_HOST"))
+            }
+            if found.folder.operatorCredential != nil {
+                Program.note(
+                    "The user and password of the operator are in \(found.folder.path)/operator")
+            }
+        }
+    }
+
+    private func find() throws -> ManagedEnsemble {
+        if let name, !ensemble.place.home.names.contains(name),
+            name.contains("/") || (try? POSIXFileSystem().exists(name)) == true
+        {
+            let source = try StatusSource(name, ensemble)
+            if let own = source.own { return own }
+            let server = source.external?.servers.first
+            let place = ServerPlace(
+                host: server?.clientHost ?? server?.host ?? "HOST",
+                port: server?.ports.admin ?? 8080)
+            throw Complaint(
+                "aviary did not start the servers of \(source.name), so it cannot sign you in. A "
+                    + "server of Aviary has its console at its admin port, such as "
+                    + "http://\(place.text)/console", .misused)
+        }
+        do { return try ensemble.find(name) } catch let error as LauncherError {
+            guard name == nil, ensemble.name == nil else { throw error }
+            throw error.adding(
+                ". A server that you have started yourself has its console at "
+                    + "http://localhost:8080/console")
+        }
+    }
+
+    /// Opens the page with the credential of the operator.
+    ///
+    /// Other users can see the command line of a browser. So the browser gets a file that only this
+    /// user can read, and the file leads to the page.
+    private func open(_ address: String, _ folder: EnsembleFolder) throws -> Bool {
+        let file = folder.path + "/console.html"
+        let credential = folder.operatorCredential?.authentication
+        try LauncherFile.write(ConsoleCommand.page(to: address, as: credential), to: file)
+        return Browser.open(file)
+    }
+
+    /// Returns a page that leads to the console, which takes the credential out of its address.
+    static func page(to address: String, as credential: String?) -> String {
+        let login = credential.map { "#login=\(encoded($0))" } ?? ""
+        // In a script, a text may not contain the end of the script.
+        let target = JSONValue.string(address + login).text
+            .split(separator: "<", omittingEmptySubsequences: false).joined(separator: "\\u003c")
+        return """
+            <!doctype html>
+            <meta charset="utf-8">
+            <meta name="referrer" content="no-referrer">
+            <title>Aviary</title>
+            <script>location.replace(\(target))</script>
+
+            """
+    }
+
+    /// Returns a text as a part of an address: everything except letters and digits is encoded.
+    private static func encoded(_ text: String) -> String {
+        text.utf8.map { byte in
+            let character = Character(UnicodeScalar(byte))
+            guard !character.isASCII || !(character.isLetter || character.isNumber) else {
+                return String(character)
+            }
+            return "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
+        }.joined()
+    }
+}

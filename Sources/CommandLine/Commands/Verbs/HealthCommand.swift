@@ -1,0 +1,97 @@
+import ArgumentParser
+import AviaryClient
+import InteractiveShell
+import ServerProbes
+import Specs
+
+/// The verb `aviary health --live|--ready`, for probes that run without a shell.
+struct HealthCommand: ParsableCommand {
+    enum Question: String, EnumerableFlag {
+        case live, ready
+
+        static func help(for question: Question) -> ArgumentHelp? {
+            switch question {
+            case .live: "Ask whether the server is alive, with or without a quorum."
+            case .ready: "Ask whether the server is up to date and part of a quorum."
+            }
+        }
+    }
+
+    static let configuration = CommandConfiguration(
+        commandName: "health", abstract: "Ask whether a server is alive, or ready for clients.",
+        discussion: """
+            Exit code 0 is yes, 1 is no; standard output gives the reason in one line. In a \
+            container it asks the container's own server. For an ensemble of this machine the \
+            answer is yes if at least one server is alive or ready.
+            """)
+
+    @Flag(help: "The question; default: --ready.")
+    var question = Question.ready
+
+    @Option(
+        name: .long,
+        help: """
+            HOST:PORT of the server. Default: this container's server, the current ensemble, or \
+            localhost:2181.
+            """)
+    var server: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+
+    @Option(
+        name: .long, help: "How long to wait for an answer: 5s, or milliseconds. Default: 2000.",
+        transform: { text in
+            guard let count = DurationText.milliseconds(text, bareUnit: 1),
+                (1...600_000).contains(count)
+            else { throw ValidationError("it is a duration from 1ms to 10m, not \(text)") }
+            return Int(count)
+        })
+    var timeout = 2000
+
+    func validate() throws {
+        if server != nil, place == nil {
+            throw ValidationError("--server is HOST:PORT, as in localhost:2181")
+        }
+    }
+
+    func run() throws {
+        try Program.run {
+            let health = try health()
+            Program.show(health.reason)
+            if !health.isGood { throw ExitCode(ExitStatus.failed.rawValue) }
+        }
+    }
+
+    private func health() throws -> ServerHealth {
+        if let place { return health(of: place) }
+        let home = ensemble.place.home
+        guard ensemble.name != nil || !home.names.isEmpty else {
+            return Container.health(question, milliseconds: timeout)
+                ?? health(of: Container.client)
+        }
+        let found = try ensemble.find()
+        var last = ServerHealth(
+            false,
+            "\(question == .live ? "not alive" : "not ready"): no server of \(found.folder.name) runs"
+        )
+        for place in try found.folder.runningPlaces() {
+            last = health(of: place)
+            if last.isGood { break }
+        }
+        return last
+    }
+
+    private func health(of place: (host: String, port: Int)) -> ServerHealth {
+        switch question {
+        case .live: ServerHealth.alive(place.host, place.port, milliseconds: timeout)
+        case .ready: ServerHealth.ready(place.host, place.port, milliseconds: timeout)
+        }
+    }
+
+    private var place: (host: String, port: Int)? {
+        guard let server, let all = try? ConnectString.eachServer(in: server), all.count == 1 else {
+            return nil
+        }
+        return (all[0].host, all[0].port)
+    }
+}

@@ -1,0 +1,150 @@
+import ArgumentParser
+import Runtimes
+import Specs
+
+/// The verb `aviary roll [ID…] [SPEC] [--binary PATH|--image NAME|--restart COMMAND]`.
+struct RollCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "roll", abstract: "Restart servers one after the other, the leader last.",
+        discussion: """
+            Each server has all data of the leader again before the next one stops. --binary \
+            upgrades the servers. If a server does not come back, it gets its old binary again, \
+            and no other server is restarted. With 'runtime: external' name the spec and a command \
+            that restarts one server, as in --restart 'ssh "$AVIARY_HOST" systemctl restart \
+            zookeeper'. Without --restart, on a terminal, it names each server and waits until you \
+            have restarted it.
+            """)
+
+    @Argument(
+        help: "The ids of the servers (default: all), and the spec (runtime external).",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var words: [String] = []
+
+    @Option(name: .long, help: "The binary to start the servers with.", completion: .file())
+    var binary: String?
+
+    @Option(name: .long, help: "The image to start the servers with (runtime docker).")
+    var image: String?
+
+    @Option(
+        name: .long,
+        help: """
+            The command that restarts one server (runtime external). It finds the server's id in \
+            AVIARY_ID, its host in AVIARY_HOST, and its client address in AVIARY_CLIENT.
+            """)
+    var restart: String?
+
+    @OptionGroup var options: ChangeOptions
+
+    private var ids: [Int] { words.compactMap { Int($0) } }
+    private var specs: [String] { words.filter { Int($0) == nil } }
+
+    func validate() throws {
+        if image?.hasPrefix("-") ?? false {
+            throw ValidationError("--image is the name of an image, which does not begin with -")
+        }
+        if specs.count > 1 {
+            throw ValidationError(
+                "roll takes server ids and one spec, not \(specs.joined(separator: " and "))")
+        }
+        if restart?.allSatisfy({ $0 == " " }) ?? false {
+            throw ValidationError("--restart needs a command")
+        }
+    }
+
+    func run() async throws {
+        try await Program.run {
+            if let path = specs.first {
+                let spec = try SpecFile.read(path)
+                if spec.runtime == "external" { return try await rollExternal(spec, path) }
+                var options = options
+                let name = options.ensemble.name ?? spec.name
+                _ = try options.ensemble.place.home.find(name, startedBy: path)
+                options.ensemble.name = name
+                return try await rollOwn(options)
+            }
+            try await rollOwn(options)
+        }
+    }
+
+    /// Rolls servers that aviary has started.
+    private func rollOwn(_ options: ChangeOptions) async throws {
+        try await options.change(leavingStopped: true) { desired, folder in
+            let isDocker = desired.spec.runtime == "docker"
+            if isDocker ? binary != nil : image != nil {
+                throw Complaint(
+                    "the servers of \(folder.name) start from "
+                        + (isDocker ? "an image: --image NAME" : "a program: --binary PATH"),
+                    .misused)
+            }
+            if restart != nil {
+                throw Complaint(
+                    "aviary restarts the servers of \(folder.name) itself: leave --restart out",
+                    .misused)
+            }
+            let path = binary.map { Program.absolute($0) }
+            if let path, !Program.isExecutable(path) {
+                throw Complaint(
+                    "\(path) cannot be executed. To see why: ls -l \(path)",
+                    .misused)
+            }
+            try desired.roll(ids, binary: path ?? image, mark: RollCommand.mark())
+        }
+    }
+
+    /// Rolls servers that aviary did not start.
+    private func rollExternal(_ spec: EnsembleSpec, _ path: String) async throws {
+        if binary != nil || image != nil {
+            throw Complaint(
+                "aviary did not start the servers of \(spec.name). Install the new program on their hosts, "
+                    + "then restart each server: --restart COMMAND", .misused)
+        }
+        let means: ExternalRoll.Means
+        if let restart {
+            means = .command(restart)
+        } else if Program.isAttended {
+            means = .person
+        } else {
+            throw Complaint(
+                "aviary did not start the servers of \(spec.name). Name the command that restarts one: "
+                    + "aviary roll \(path) --restart 'ssh \"$AVIARY_HOST\" systemctl restart "
+                    + "zookeeper'. Or run the command in a terminal without --restart, and restart "
+                    + "each server when aviary names it", .misused)
+        }
+        let roll = try ExternalRoll(
+            spec, ids, by: means, seconds: options.timeout, home: options.ensemble.place.home
+        ) { left in
+            resume(left, path)
+        }
+        let authentication = try options.authentication()
+        try await options.apply(
+            { settings in
+                var settings = settings
+                settings.specFile = path
+                return try ChangeApplier(roll, authentication: authentication, settings)
+            },
+            name: spec.name, done: { RollCommand.text(spec.name, $0) },
+            interrupted: {
+                "interrupted between two servers. To continue: \(resume(roll.left, path))"
+            }
+        )
+    }
+
+    private static func text(_ name: String, _ report: ChangeReport) -> String {
+        "\(report.probe.summary)\nThe roll of \(name) is done: \(report.effort)."
+    }
+
+    /// Returns the command that continues the roll with the remaining servers.
+    private func resume(_ left: [Int], _ path: String) -> String {
+        // Without ids the command would restart all servers.
+        guard !left.isEmpty else { return "aviary wait \(ShellWord.quoted(path))" }
+        var words = ["aviary roll", ShellWord.quoted(path)] + left.map(String.init)
+        if let restart { words += ["--restart", ShellWord.quoted(restart)] }
+        return (words + options.repeated).joined(separator: " ")
+    }
+
+    /// Returns a random mark that distinguishes this roll from every other one.
+    private static func mark() -> String {
+        String(UInt64.random(in: .min ... .max), radix: 16)
+    }
+}

@@ -1,0 +1,38 @@
+import ArgumentParser
+import Ensembles
+import EnsemblePlan
+
+/// The verb `aviary status [--json] [--watch]`.
+struct StatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "Show every server, and how many may fail.",
+        discussion: "Exit code 69 if the ensemble has no quorum.")
+
+    @Argument(
+        help: "The ensemble, as with --ensemble; its spec; or HOST:PORT of any running server.",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var output: OutputOptions
+
+    @Flag(name: .long, help: "Update every second, until Ctrl-C.")
+    var watch = false
+
+    func run() async throws {
+        try await Program.run {
+            let running = try await ExistingServers.running(at: spec)
+            let found =
+                try running.map(StatusSource.init(external:)) ?? StatusSource(spec, ensemble)
+            if watch { return LiveView(output, isAboutLoad: false, look: found.look).run() }
+            let status = found.look()
+            output.show(
+                status.json(),
+                StatusTable(status).text(width: Program.size?.width, isColoured: Program.isColoured)
+            )
+            for line in found.own?.unreachable() ?? [] { Program.note(line) }
+            found.own?.noteUnfinishedChange()
+            if status.quorum.mayFail == nil { throw ExitCode(ExitStatus.unreachable.rawValue) }
+        }
+    }
+}

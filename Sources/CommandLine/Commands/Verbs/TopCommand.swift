@@ -1,0 +1,87 @@
+import ArgumentParser
+import Ensembles
+import ServerCore
+import ServerHosts
+
+/// The verb `aviary top [--by client|connection|path|watch|kind]`.
+struct TopCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "top", abstract: "Show the load of every server, every second, until Ctrl-C.",
+        discussion: """
+            With --by it shows who causes the load, the heaviest first: over all servers, in the last \
+            seconds.
+            """)
+
+    @Argument(
+        help: "The ensemble, as with --ensemble; or the spec of servers with runtime external.",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var output: OutputOptions
+
+    @Option(
+        name: .long,
+        help: """
+            Who causes the load: by client (its address), connection (address and port), path, watch \
+            (the path whose changes notify clients) or kind of request.
+            """)
+    var by: UsageView?
+
+    @Flag(name: .long, help: "With --by: show it once, and end.")
+    var once = false
+
+    @Option(
+        name: .long,
+        help: """
+            With --by: file with the administrator's user:password. Only for ensembles that aviary did \
+            not start.
+            """,
+        completion: .file())
+    var credential: String?
+
+    func validate() throws {
+        guard by == nil else { return }
+        if once {
+            throw ValidationError("--once needs --by; 'aviary status' shows every server once")
+        }
+        if credential != nil { throw ValidationError("--credential needs --by") }
+    }
+
+    func run() throws {
+        try Program.run {
+            let found = try StatusSource(spec, ensemble)
+            guard let by else {
+                return LiveView(output, isAboutLoad: true, look: found.look).run()
+            }
+            let look = try usage(of: found, by: by)
+            guard once else { return LiveView(output) { UsageTable(look()).picture }.run() }
+            let usage = look()
+            output.show(usage.json, UsageTable(usage).text(width: Program.size?.width))
+            if usage.isUnknown { throw ExitCode(ExitStatus.unreachable.rawValue) }
+        }
+    }
+
+    private func usage(
+        of found: StatusSource, by view: UsageView
+    ) throws -> () -> EnsembleUsage {
+        if let own = found.own {
+            try ChangeOptions.refuse(credential, for: own.folder)
+            let authentication = own.folder.operatorCredential?.authentication
+            return {
+                EnsembleUsage.ask(
+                    own.servers, named: found.name, by: view, authentication: authentication)
+            }
+        }
+        let authentication = try credential.map { try ChangeOptions.authentication(in: $0) }
+        // No folder: this machine has no files of these servers.
+        let folders = found.external.map { ServerFolder.all(of: $0, in: "/dev/null") } ?? []
+        return {
+            EnsembleUsage.ask(
+                folders, named: found.name, by: view, authentication: authentication,
+                isElsewhere: true)
+        }
+    }
+}
+
+extension UsageView: ExpressibleByArgument {}

@@ -1,0 +1,174 @@
+internal import ServerProbes
+package import Specs
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+/// The lock that allows one change at a time; the system releases it when its process ends.
+///
+/// Verbs that start or stop servers hold it for a moment. So no verb starts a server that another
+/// one stops, or deletes files that a change still needs.
+package struct ChangeLock: ~Copyable, Sendable {
+    /// The verb name of step-by-step changes of members, which hold the lock until they end.
+    private static let change = "change"
+    /// Seconds to wait for a verb that holds the lock for a moment.
+    private static let patienceSeconds = 20.0
+    /// Seconds to wait for a change.
+    ///
+    /// A process that only checks the lock holds it for far less.
+    private static let askingSeconds = 0.3
+
+    private let descriptor: CInt
+
+    /// Takes the lock of an existing ensemble for the named verb.
+    package init(_ folder: EnsembleFolder, for verb: String = change) throws(LauncherError) {
+        let path = folder.path + "/change.lock"
+        let begun = MonotonicClock.seconds()
+        while true {
+            let descriptor = Platform.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+            guard descriptor >= 0 else {
+                if errno == ENOENT { throw folder.removal }
+                if errno == EACCES {
+                    throw LauncherError(
+                        "ensemble \(folder.name) belongs to another user. Type the same as that "
+                            + "user, or with sudo. To see the user: ls -l \(path)")
+                }
+                throw LauncherError("\(path): \(Platform.text(of: errno))")
+            }
+            if flock(descriptor, LOCK_EX | LOCK_NB) == 0, ChangeLock.isAt(path, descriptor) {
+                ftruncate(descriptor, 0)
+                let text = Array("\(getpid()) \(verb)\n".utf8)
+                _ = unsafe pwrite(descriptor, text, text.count, 0)
+                self.descriptor = descriptor
+                return
+            }
+            let owner = Owner(descriptor)
+            _ = Platform.close(descriptor)
+            let isChange = owner.map { $0.verb == ChangeLock.change } ?? false
+            let limit = isChange ? ChangeLock.askingSeconds : ChangeLock.patienceSeconds
+            guard MonotonicClock.seconds() - begun < limit else {
+                throw ChangeLock.refusal(owner, folder, isChange: isChange)
+            }
+            MonotonicClock.sleep(milliseconds: 20)
+        }
+    }
+
+    private static func refusal(
+        _ owner: Owner?, _ folder: EnsembleFolder, isChange: Bool
+    ) -> LauncherError {
+        let name = owner.map { "process \($0.pid)" } ?? "another command"
+        guard isChange else {
+            let verb = owner.map { " 'aviary \($0.verb)'" } ?? " a command"
+            return LauncherError(
+                "\(name) is busy with\(verb) of \(folder.name). Wait until that is done, or stop it"
+            )
+        }
+        return LauncherError(
+            "\(name) is changing \(folder.name) at this moment. Wait until that is done, or stop it"
+                + (owner.map { " (it is safe at any moment: kill \($0.pid))" } ?? ""))
+    }
+
+    /// Whether the locked file is still the file at its path.
+    ///
+    /// Another process can have deleted the folder and created it again.
+    private static func isAt(_ path: String, _ descriptor: CInt) -> Bool {
+        var (here, there) = (stat(), stat())
+        let isRead = unsafe (fstat(descriptor, &here) == 0 && stat(path, &there) == 0)
+        return isRead && here.st_ino == there.st_ino && here.st_dev == there.st_dev
+    }
+
+    /// The process that holds the lock and its verb, as written in the lock file.
+    private struct Owner {
+        var pid: Int32
+        var verb: String
+
+        init?(_ descriptor: CInt) {
+            var buffer = [UInt8](repeating: 0, count: 64)
+            let count = unsafe pread(descriptor, &buffer, buffer.count, 0)
+            let words = String(decoding: buffer[..<max(0, count)], as: UTF8.self)
+                .split { $0 == " " || $0 == "\n" }
+            guard let pid = words.first.flatMap({ Int32($0) }) else { return nil }
+            self.pid = pid
+            verb = words.count > 1 ? String(words[1]) : ChangeLock.change
+        }
+    }
+
+    /// Keeps the lock held at least until this call.
+    borrowing func isHeldUntilHere() {}
+
+    deinit {
+        ftruncate(descriptor, 0)
+        // A child that another thread is starting has a copy of the descriptor.
+        _ = flock(descriptor, LOCK_UN)
+        _ = Platform.close(descriptor)
+    }
+
+    /// Whether a change runs, or a verb starts or stops servers.
+    static func isHeld(_ folder: EnsembleFolder) -> Bool {
+        let descriptor = unsafe open(folder.path + "/change.lock", O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { _ = Platform.close(descriptor) }
+        return flock(descriptor, LOCK_SH | LOCK_NB) != 0
+    }
+}
+
+/// A change lock with several owners: the code that edits the desired state, and the code that
+/// carries it out.
+package final class HeldChangeLock: Sendable {
+    private let lock: ChangeLock
+
+    /// Takes the lock.
+    ///
+    /// No other process changes the ensemble's files until it is released.
+    package init(_ folder: EnsembleFolder) throws { lock = try ChangeLock(folder) }
+}
+
+extension EnsembleFolder {
+    /// Runs `body` while no other process changes the ensemble, or starts or stops its servers.
+    ///
+    /// Other launchers that need the lock meanwhile name `verb` in their message.
+    package func exclusively<Result>(
+        for verb: String, _ body: () throws -> Result
+    ) throws -> Result {
+        let lock = try ChangeLock(self, for: verb)
+        let result = try body()
+        lock.isHeldUntilHere()
+        return result
+    }
+
+    /// Does the same for an ensemble that may not exist yet; deletes its folder if it still does
+    /// not exist afterwards.
+    package func exclusivelyBeginning<Result>(
+        for verb: String, _ body: () throws -> Result
+    ) throws -> Result {
+        try makeDirectory()
+        defer {
+            if isGone {
+                unsafe unlink(path + "/change.lock")
+                unsafe rmdir(path)
+            }
+        }
+        return try exclusively(for: verb, body)
+    }
+}
+
+extension ManagedEnsemble {
+    /// Runs `body` while no other process changes the ensemble, or starts or stops its servers.
+    ///
+    /// Another process may have changed the ensemble since it was found. So `body` gets it as it is now,
+    /// and this value becomes the same.
+    package mutating func exclusively<Result>(
+        for verb: String, _ body: (inout ManagedEnsemble) throws -> Result
+    ) throws -> Result {
+        let folder = folder
+        return try folder.exclusively(for: verb) {
+            _ = refresh()
+            return try body(&self)
+        }
+    }
+}

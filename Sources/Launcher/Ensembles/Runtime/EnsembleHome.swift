@@ -1,0 +1,157 @@
+// The ensembles on this machine, and the one that a command means if it names none.
+
+internal import Configuration
+internal import ServerHosts
+package import Specs
+internal import Storage
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+/// The folder that contains all ensembles.
+package struct EnsembleHome: Sendable {
+    /// The absolute path.
+    package let path: String
+
+    /// Uses the given directory, or else `$AVIARY_HOME`, or else the platform's folder for state.
+    package init(_ directory: String? = nil) {
+        let chosen = directory ?? EnsembleHome.variable("AVIARY_HOME") ?? EnsembleHome.standard
+        // The path must be absolute: servers start in another directory than the one where verbs
+        // are typed.
+        path = chosen.hasPrefix("/") ? chosen : EnsembleHome.workingDirectory + "/" + chosen
+    }
+
+    private static var standard: String {
+        let user = variable("HOME") ?? "/tmp"
+        #if canImport(Darwin)
+            return user + "/Library/Application Support/aviary"
+        #else
+            return (variable("XDG_STATE_HOME") ?? user + "/.local/state") + "/aviary"
+        #endif
+    }
+
+    private static func variable(_ name: String) -> String? {
+        guard let value = unsafe getenv(name) else { return nil }
+        let text = unsafe String(cString: value)
+        return text.isEmpty ? nil : text
+    }
+
+    /// The directory in which this process was started.
+    package static var workingDirectory: String {
+        var buffer = [CChar](repeating: 0, count: 4096)
+        guard unsafe getcwd(&buffer, buffer.count) != nil else { return "." }
+        return String(
+            decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+
+    /// The names of the existing ensembles, ascending.
+    package var names: [String] {
+        let fileSystem = POSIXFileSystem()
+        let all = (try? fileSystem.list(path)) ?? []
+        return all.filter { (try? fileSystem.exists("\(path)/\($0)/launcher")) ?? false }.sorted()
+    }
+
+    /// Returns the folder of an ensemble, which may not exist yet.
+    package func folder(_ name: String) -> EnsembleFolder { EnsembleFolder(name, home: path) }
+
+    // This name is free: names of ensembles never begin with a dot.
+    private var currentPath: String { path + "/.current" }
+
+    /// The default ensemble, which `aviary use` has chosen; nil if it does not exist any more.
+    package var current: String? {
+        guard let name = LauncherFile.firstLine(currentPath) else { return nil }
+        return names.contains(name) ? name : nil
+    }
+
+    /// Makes an ensemble the default.
+    package func use(_ name: String) throws {
+        try LauncherFile.write("\(name)\n", to: currentPath)
+    }
+
+    /// Returns the named ensemble, or else the default one, or else the only one.
+    ///
+    /// `file` is the spec that contains the name, if there is one.
+    package func find(
+        _ name: String?, namedIn file: String? = nil
+    ) throws(LauncherError) -> EnsembleFolder {
+        try checkReadable()
+        let all = names
+        if let name {
+            guard all.contains(name) else {
+                try checkOthers(name)
+                throw unknown(name, among: all, file)
+            }
+            return folder(name)
+        }
+        if let chosen = current ?? (all.count == 1 ? all.first : nil) { return folder(chosen) }
+        guard !all.isEmpty else {
+            try checkOthers(nil)
+            throw LauncherError(
+                .unreachable,
+                "there is no ensemble in \(path). To start one: 'aviary up'. If your ensembles are "
+                    + "in another folder, add --dir DIR or set AVIARY_HOME")
+        }
+        throw LauncherError(
+            .misused,
+            "there are several ensembles (\(all.joined(separator: ", "))). Add --ensemble NAME, or "
+                + "choose a default one: 'aviary use NAME'")
+    }
+
+    /// Throws if the folder of all ensembles cannot be read: it may still contain ensembles.
+    package func checkReadable() throws(LauncherError) {
+        do throws(StorageError) {
+            _ = try POSIXFileSystem().list(path)
+        } catch {
+            if error.code == .notFound { return }
+            throw LauncherError(
+                "the folder of all ensembles, \(path), \(error.message). To see what it is: 'ls "
+                    + "-ld \(path)'. To use another folder, add --dir DIR or set AVIARY_HOME")
+        }
+    }
+
+    /// Throws if such an ensemble exists, but belongs to another user, and only that user may read
+    /// it.
+    package func checkOthers(_ name: String?) throws(LauncherError) {
+        let fileSystem = POSIXFileSystem()
+        let closed = ((try? fileSystem.list(path)) ?? []).filter { each in
+            guard name == nil || name == each else { return false }
+            do throws(StorageError) { _ = try fileSystem.exists("\(path)/\(each)/launcher") } catch
+            {
+                return error.code == .permission
+            }
+            return false
+        }
+        guard let first = closed.first else { return }
+        throw LauncherError(
+            "ensemble \(first) belongs to another user, and you may not read its folder. To see "
+                + "the user: 'ls -ld \(path)/\(first)'. Type the same as that user, or with sudo")
+    }
+
+    private func unknown(
+        _ name: String, among all: [String], _ file: String?
+    ) -> LauncherError {
+        if let file {
+            return LauncherError(
+                .unreachable,
+                "there is no ensemble \(name) in \(path). Start it: aviary up "
+                    + "\(ShellWord.quoted(file))"
+            )
+        }
+        guard !all.isEmpty else {
+            return LauncherError(
+                .unreachable,
+                "there is no ensemble \(name) in \(path), nor any other. "
+                    + "'aviary up --ensemble \(name)' starts it")
+        }
+        let hint = NearestWord.of(name, in: all).map { " Did you mean \($0)?" } ?? ""
+        return LauncherError(
+            .unreachable,
+            "there is no ensemble \(name) in \(path), only \(all.joined(separator: ", ")).\(hint) "
+                + "'aviary ls' lists them")
+    }
+}

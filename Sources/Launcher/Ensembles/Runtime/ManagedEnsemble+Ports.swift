@@ -1,0 +1,102 @@
+// The ports of the servers of this machine, and other programs that use them.
+
+package import ServerHosts
+internal import ServerProbes
+internal import Specs
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+extension ManagedEnsemble {
+    /// Binds the ports of a server.
+    ///
+    /// `isRestart`: the server has run at these ports before, and the other servers may need it.
+    mutating func reserve(
+        _ place: Int, mayMove: Bool, isRestart: Bool = false
+    ) throws(LauncherError) -> [(name: String, socket: PortReservation)] {
+        let server = spec.servers[place]
+        let use = Sites.site(of: server, in: spec).reservesPorts
+        if use == .elsewhere { return [] }
+        let isLocal = ["localhost", "127.0.0.1"].contains(server.host)
+        let standard = server.ports.client
+        var reserved: [(name: String, socket: PortReservation)] = []
+        var wanted: [(String, WritableKeyPath<Ports, Int>)] = [("client", \.client)]
+        // In a network of its own, the other ports cannot collide with those of this machine.
+        if use == .handedOver { wanted += [("election", \.election), ("quorum", \.quorum)] }
+        for (name, key) in wanted {
+            let port = server.ports[keyPath: key]
+            let isLoopback = isLocal && name != "client"
+            let detoured = DetouredPort(rawValue: name).flatMap { name in
+                detour?.take(name, port, of: server.id, orAny: mayMove)
+            }
+            guard
+                let socket = detoured
+                    ?? (isRestart
+                        ? PortReservation.takeBack(port, isLoopback: isLoopback)
+                        : PortReservation.take(port, isLoopback: isLoopback, orAny: mayMove))
+            else {
+                let isForbidden = errno == EACCES
+                for each in reserved { each.socket.close() }
+                guard !isForbidden else {
+                    throw LauncherError(
+                        "port \(port), the \(name) port of server \(server.id), can only be opened by "
+                            + "root. Choose a port above 1023 in the spec: servers, ports, \(name)")
+                }
+                throw LauncherError(
+                    "port \(port), the \(name) port of server \(server.id), is taken by "
+                        + (folder.holder(of: port)
+                            ?? "another program: 'ss -tanp sport = :\(port)' shows it. Stop it, or "
+                            + "choose another port in the spec: servers, ports, \(name). "
+                            + "(After a connection has ended, its port stays in use for a "
+                            + "minute)"))
+            }
+            spec.servers[place].ports[keyPath: key] = socket.port
+            // A server that opens the port itself must find it free.
+            if use == .lookedAt { socket.close() } else { reserved.append((name, socket)) }
+        }
+        if mayMove { chooseOtherPorts(place, shift: spec.servers[place].ports.client - standard) }
+        return reserved
+    }
+
+    /// Chooses free ports for services that clients do not look for at a certain port.
+    ///
+    /// The server binds these ports itself, so nothing reserves them. They move as far as the client
+    /// port, which is reserved: so ensembles that start at the same time do not choose the same ones. Only the port for
+    /// TLS stays if it is free, because clients look for it.
+    private mutating func chooseOtherPorts(_ place: Int, shift: Int) {
+        let open = spec.servers[place].openServices.names
+        for (name, key) in Ports.services where open.contains(name) {
+            guard let port = spec.servers[place].ports[keyPath: key] else { continue }
+            // The range of `PortReservation.take` is 5000 ports long.
+            var free: PortReservation?
+            for candidate in stride(from: port + shift, to: 65536, by: 5000)
+            where free == nil && candidate > 0 && name != "secureClient" {
+                free = .take(candidate, isLoopback: false, orAny: false)
+            }
+            guard let socket = free ?? .take(port, isLoopback: false, orAny: true) else {
+                continue
+            }
+            spec.servers[place].ports[keyPath: key] = socket.port
+            socket.close()
+        }
+    }
+}
+
+extension ServerFolder {
+    /// Whether clients of `localhost` can reach another program, which has the client port at `::1`.
+    package var isClientPortShadowed: Bool {
+        let port = server.ports.client
+        guard spec.runtime == "process", clientHost == "localhost",
+            PortReservation.isAnswered(port, at: "::1")
+        else { return false }
+        if clientAddress == "127.0.0.1" { return true }
+        // A server that listens at all addresses may answer there itself.
+        let answer = ServerPlace.ask("conf", [ServerPlace(host: "::1", port: port)])[0]
+        return isDataDirectory(shownIn: answer ?? "") == false
+    }
+}

@@ -1,0 +1,183 @@
+// Stops servers, and removes what they leave behind. Nothing is removed while its server may still
+// run.
+
+internal import AviaryRecords
+internal import EnsemblePlan
+internal import ServerHosts
+internal import ServerProbes
+package import Specs
+internal import Storage
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+extension ManagedEnsemble {
+    /// Stops servers cleanly, and kills those that have not ended after ten seconds.
+    ///
+    /// A mark tells supervisors that the servers must stay stopped, unless they are only
+    /// `restarting`. While the servers end, `goesOn` is called with the number of those that still
+    /// run. If it returns false, they are left to end by themselves.
+    ///
+    /// - Returns: The ids of the servers that ran and have ended.
+    /// - Throws: An error that names the servers that still run, or may still run.
+    @discardableResult
+    package func stop(
+        _ ids: [Int]? = nil, restarting: Bool = false, while goesOn: (Int) -> Bool = { _ in true }
+    ) throws(LauncherError) -> [Int] {
+        let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
+        RemoteSite.connect(chosen)
+        for server in chosen { try ServerProcess(server).signal(0) }
+        for server in chosen where !restarting {
+            try? LauncherFile.write("", to: server.stoppedPath, in: server.fileSystem)
+            server.site.keepStopped(server)
+        }
+        let running = chosen.map(ServerProcess.init).filter { $0.pid != nil }
+        for process in running {
+            try process.signal(SIGCONT)
+            try process.signal(SIGTERM)
+        }
+        let end = MonotonicClock.seconds() + 10
+        while MonotonicClock.seconds() < end {
+            ProcessEnding.reap()
+            let left = running.count { $0.pid != nil }
+            if left == 0 { break }
+            guard goesOn(left) else { return running.filter { $0.pid == nil }.map(\.id) }
+            MonotonicClock.sleep(milliseconds: 10)
+        }
+        for process in running { try process.signal(SIGKILL) }
+        // Wait until the processes are gone, so that the next start does not find them.
+        for _ in 0..<200 where running.contains(where: { $0.pid != nil }) {
+            ProcessEnding.reap()
+            MonotonicClock.sleep(milliseconds: 10)
+        }
+        ProcessEnding.reap()
+        try requireStopped(chosen)
+        return running.map(\.id)
+    }
+
+    /// Throws if any of these servers runs, or if its host does not answer.
+    private func requireStopped(_ chosen: [ServerFolder]) throws(LauncherError) {
+        let left = chosen.map(ServerProcess.init).compactMap { process in
+            process.pid.map { (id: process.id, pid: $0) }
+        }
+        guard left.isEmpty else {
+            throw LauncherError(
+                left.map { "server \($0.id) of \(folder.name) still runs (process \($0.pid))" }
+                    .joined(separator: ", ")
+                    + ": it was told to end, and killed ten seconds later. It probably waits for a "
+                    + "disk. To see what it waits for, type on its host: 'ps -o "
+                    + "pid,stat,wchan,args -p PID'. Then type the same again")
+        }
+        let unreachable = unreachable(among: chosen.map(\.server.id))
+        guard unreachable.isEmpty else {
+            throw LauncherError(
+                .unreachable,
+                "some servers of \(folder.name) could not be stopped, because their hosts do "
+                    + "not answer (the others are stopped):\n  "
+                    + unreachable.joined(separator: "\n  "))
+        }
+    }
+
+    /// Removes the ensemble with all its data.
+    ///
+    /// - Returns: One line for everything that stays, with the reason.
+    package func purge() throws -> [String] {
+        // A running server still needs its files.
+        try requireStopped(servers)
+        var left: [String] = []
+        for server in servers { left += try server.purgeDirectories(of: folder.identity) }
+        for server in servers where server.ensemblePath != folder.path {
+            try (server.fileSystem as? any TreeRemover)?.removeTree(server.ensemblePath)
+        }
+        try folder.purge()
+        return left
+    }
+
+    /// The directories with data that the spec names, for its own servers and for former ones.
+    package var chosenDirectories: (own: [String], former: [String]) {
+        func withData(_ all: [ServerSpec]) -> [String] {
+            Set(all.flatMap { [$0.dataDir, $0.dataLogDir] }.compactMap(\.self)).sorted()
+                .filter { (try? POSIXFileSystem().exists($0 + "/version-2")) ?? false }
+        }
+        let own = withData(spec.servers)
+        return (own, withData(folder.formerServers).filter { !own.contains($0) })
+    }
+
+    /// Removes an ensemble whose first start has failed, so that it is not listed.
+    ///
+    /// The files stay if any server has data: that data existed before the start.
+    func forgetBeginning() {
+        let fileSystem = POSIXFileSystem()
+        let hasData = servers.contains { server in
+            [server.dataDirectory, server.server.dataLogDir].compactMap { $0 }.contains {
+                (try? fileSystem.exists($0 + "/version-2")) ?? true
+            }
+        }
+        guard !folder.isGone, (try? stop()) != nil, !hasData else { return }
+        dismantle()
+        try? folder.purge()
+    }
+
+    /// Returns the reasons why hosts cannot be reached, one line each.
+    ///
+    /// `ids` limits the result to the hosts of these servers.
+    package func unreachable(among ids: [Int]? = nil) -> [String] {
+        let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
+        var lines: [String] = []
+        for problem in chosen.compactMap(\.site.problem) where !lines.contains(problem) {
+            lines.append(problem)
+        }
+        return lines
+    }
+
+    /// Whether a verb has stopped all servers.
+    ///
+    /// Dead servers do not count: a change starts them again.
+    package var isStopped: Bool {
+        RemoteSite.connect(servers)
+        return servers.allSatisfy { isMeantToBeStopped($0) && ServerProcess($0).pid == nil }
+    }
+
+    /// Removes what stopped servers leave behind, such as containers, but never their data.
+    package func dismantle() {
+        for (_, group) in Dictionary(grouping: servers, by: { ObjectIdentifier($0.site) }) {
+            group.first?.site.dismantle(group)
+        }
+    }
+}
+
+extension ServerFolder {
+    /// Removes the server's data from the directories that the spec names, if the data belongs to
+    /// the server.
+    ///
+    /// - Returns: One line for everything that stays, with the reason.
+    fileprivate func purgeDirectories(of ensemble: String?) throws -> [String] {
+        var left: [String] = []
+        for directory in Set([server.dataDir, server.dataLogDir].compactMap { $0 }).sorted() {
+            guard try fileSystem.exists(directory) else { continue }
+            let owner = try DataIdentity.read(in: directory, of: fileSystem)
+            let isOurs =
+                owner.map { $0.ensemble == ensemble && $0.server.number == server.id } ?? false
+            guard isOurs, ensemble != nil else {
+                let hasData = try fileSystem.exists(directory + "/version-2")
+                if hasData {
+                    left.append(
+                        "\(directory) of server \(server.id) stays: nothing in it proves that it "
+                            + "belongs to this ensemble")
+                }
+                continue
+            }
+            try FileTree.removeIfThere(directory + "/version-2", of: fileSystem)
+            let own = ["myid", "initialize", DataIdentity.fileName] + ClientRecordFile.names
+            for name in own {
+                try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
+            }
+        }
+        return left
+    }
+}

@@ -1,0 +1,84 @@
+// The spec file that the ensemble was started from or changed to last, and whether it is up to
+// date.
+
+internal import ServerHosts
+internal import Specs
+internal import Storage
+
+extension EnsembleFolder {
+    private var specFilePath: String { path + "/spec" }
+
+    /// The spec file that `up` or `apply` used last; nil if neither ever used one.
+    package var specFile: String? { LauncherFile.firstLine(specFilePath) }
+
+    /// Saves the absolute path of the ensemble's spec file.
+    package func rememberSpecFile(_ file: String) throws {
+        guard specFile != file else { return }
+        try LauncherFile.write(file + "\n", to: specFilePath)
+    }
+
+    /// The ensemble's spec file, if `apply` would change the ensemble with it; otherwise nil.
+    package var staleSpecFile: String? {
+        guard let standing = specStanding, !standing.changes.isEmpty else { return nil }
+        return standing.file
+    }
+
+    /// The meaning of the ensemble's spec file now; nil if the file cannot be read.
+    package var specStanding: SpecStanding? {
+        guard let file = specFile,
+            let bytes = (try? AtomicFile.read(file, in: POSIXFileSystem())) ?? nil
+        else { return nil }
+        let text = String(decoding: bytes, as: UTF8.self)
+        let (spec, _) = SpecParser.parse(text, file: file, defaultName: name)
+        guard let spec, let desired = try? DesiredState(self) else { return nil }
+        return SpecStanding(file, spec, desired)
+    }
+}
+
+/// The changes that `apply` would make to an ensemble with its spec file.
+package struct SpecStanding: Equatable, Sendable {
+    /// The path of the file.
+    package var file: String
+    /// The changes; if they are impossible, one text with the reason.
+    package var changes: [String]
+    /// The ids of former members in the file, with the ids of the servers that have replaced them.
+    package var standIns: [Int: Int]
+
+    init(_ file: String, _ spec: EnsembleSpec, _ desired: DesiredState) {
+        self.file = file
+        var other = desired
+        do throws(LauncherError) {
+            try other.adopt(spec)
+            changes = SpecDifference.between(desired.spec, other.spec).map(\.text)
+            standIns = other.standIns
+        } catch {
+            changes = [error.description]
+            standIns = [:]
+        }
+    }
+
+    /// Returns what the user must know about the file after a change that did not come from it; nil
+    /// if nothing.
+    package func note(ensemble: String) -> String? {
+        guard changes.isEmpty else {
+            return
+                "The file \(file) is out of date: aviary apply \(file) would undo later changes. "
+                + "Edit it, or write it again without its comments: aviary spec --ensemble "
+                + "\(ensemble) > "
+                + file
+        }
+        return SpecStanding.text(standIns, in: file).map { $0 + " The file needs no edit." }
+    }
+
+    /// Names the servers that the old ids in a spec file stand for; nil if there are no old ids.
+    package static func text(_ standIns: [Int: Int], in file: String) -> String? {
+        let pairs = standIns.sorted { $0.key < $1.key }.map { "server \($0) is now server \($1)" }
+        guard !pairs.isEmpty else { return nil }
+        return "In \(file), \(pairs.joined(separator: ", ")): an id is never used twice."
+    }
+}
+
+extension DesiredState {
+    /// Whether a spec file would change the ensemble, or cannot be applied any more.
+    func isStale(_ file: EnsembleSpec) -> Bool { !SpecStanding("", file, self).changes.isEmpty }
+}

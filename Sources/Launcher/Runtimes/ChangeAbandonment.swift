@@ -1,0 +1,158 @@
+// Abandons a change: the current state becomes the desired state. Running servers are not touched.
+
+internal import AviaryClient
+internal import Ensembles
+internal import AviaryJute
+internal import AviaryRecords
+internal import Configuration
+internal import EnsemblePlan
+internal import ServerHosts
+package import Specs
+internal import Storage
+
+/// The result of an abandoned change.
+package struct ChangeAbandonment: Equatable, Sendable {
+    /// The spec that describes the ensemble as it is now.
+    var spec: EnsembleSpec
+    /// The parts of the desired spec that were not carried out.
+    package var givenUp: [SpecDifference]
+    /// The parts of the desired spec that were already carried out; they stay.
+    package var kept: [SpecDifference]
+    /// Servers that have files or a process but are not members.
+    ///
+    /// `apply` stops them and moves their files to the folder `removed`.
+    package var strays: [Int]
+
+    /// The observed state of a server that has files.
+    struct Seen: Equatable, Sendable {
+        var files: ObservedServer.Files = .member
+        /// Whether the server already runs with the desired settings and binary, not with the
+        /// recorded ones.
+        var isAsWanted = false
+    }
+
+    /// Computes what the abandoned change has done and what it has not done.
+    ///
+    /// `committed` is nil if no server can report the committed configuration.
+    init(
+        record: EnsembleSpec, wanted: EnsembleSpec, committed: Membership?, seen: [Int: Seen]
+    ) {
+        var present = record
+        if let committed { present.adoptPlaces(of: committed, groups: true) }
+        let strays = present.servers.map(\.id).filter { id in
+            if let committed { return committed.member(ServerID(Int64(id))) == nil }
+            return [.joiner, .former].contains(seen[id]?.files)
+        }
+        present.servers.removeAll { strays.contains($0.id) }
+        let done = Set(seen.filter { $0.value.isAsWanted }.map(\.key))
+        present = present.adoptingSettings(of: wanted, for: done)
+        spec = present
+        self.strays = strays
+        givenUp = SpecDifference.between(present, wanted)
+        kept = SpecDifference.between(record, present).filter { difference in
+            difference.kind != .member || strays.isEmpty
+        }
+    }
+}
+
+extension EnsembleFolder {
+    /// Abandons the interrupted change; returns nil if there is none.
+    package func abandonChange() async throws -> ChangeAbandonment? {
+        let lock = try ChangeLock(self)
+        return try await abandonChange(holding: lock)
+    }
+
+    private func abandonChange(
+        holding lock: borrowing ChangeLock
+    ) async throws -> ChangeAbandonment? {
+        guard let wanted = try loadWanted(), let record = try load() else { return nil }
+        let asWanted = record.adoptingSettings(of: wanted)
+        var seen: [Int: ChangeAbandonment.Seen] = [:]
+        let before = try ManagedEnsemble(record, in: self, binary: "").servers
+        let given = given(of: record)
+        for (old, server) in zip(before, asWanted.servers) {
+            let new = ServerFolder(server, of: asWanted, in: path, given: given)
+            seen[server.id] = ChangeAbandonment.Seen(
+                files: old.state,
+                isAsWanted: ServerProcess(old).pid != nil && !old.pendingChanges.isEmpty
+                    && new.pendingChanges.isEmpty)
+        }
+        let isAnyRunning = before.contains { ServerProcess($0).pid != nil }
+        let committed = isAnyRunning ? try await committed(record, wanted) : nil
+        let result = ChangeAbandonment(
+            record: record, wanted: wanted, committed: committed, seen: seen)
+        guard !result.strays.isEmpty else {
+            try save(result.spec)
+            try forgetWanted()
+            return result
+        }
+        // Keep the strays in the record, so that the verb that stops them can find them.
+        var all = result.spec
+        all.servers += record.servers.filter { result.strays.contains($0.id) }
+        all.servers.sort { $0.id < $1.id }
+        try saveWanted(result.spec)
+        try save(all)
+        return result
+    }
+
+    /// Forgets an interrupted change that has no open steps.
+    ///
+    /// `wanted` is the desired spec of that change. If another desired spec has replaced it, this
+    /// does nothing: the newer change takes care of itself.
+    package func finishChange(_ wanted: EnsembleSpec) throws {
+        guard try loadWanted() == wanted else { return }
+        try exclusively(for: "plan") {
+            guard try loadWanted() == wanted else { return }
+            try save(wanted)
+            try forgetWanted()
+        }
+    }
+
+    /// Returns the ids of the members in the committed configuration; empty if no server can report
+    /// it.
+    package func memberIDs() async throws -> [Int] {
+        guard let record = try load() else { return [] }
+        return try await committed(record, record)?.members.map(\.id.number) ?? []
+    }
+
+    private func committed(_ record: EnsembleSpec, _ wanted: EnsembleSpec) async throws
+        -> Membership?
+    {
+        let session = EnsembleSession(
+            try ConnectString(of: record.servers + wanted.servers, in: wanted), operatorCredential)
+        let members = await session.committed()
+        await session.close()
+        return members
+    }
+}
+
+extension EnsembleSpec {
+    /// Takes over the roles and addresses of the committed configuration, and with `groups` also
+    /// groups and weights.
+    ///
+    /// - Returns: Whether anything changed.
+    @discardableResult
+    mutating func adoptPlaces(of committed: Membership, groups: Bool = false) -> Bool {
+        let before = servers
+        for member in committed.members {
+            guard let place = servers.firstIndex(where: { $0.id == member.id.number }) else {
+                continue
+            }
+            servers[place].isObserver = member.role == .observer
+            // With ssh, `host` tells the launcher where the files are; it is not the member's
+            // address.
+            if runtime != "ssh" { servers[place].host = member.quorum.host.description }
+            servers[place].ports.quorum = Int(member.quorum.port)
+            servers[place].ports.election = Int(member.election.port)
+            if let client = member.client { servers[place].ports.client = Int(client.port) }
+            guard groups else { continue }
+            servers[place].group =
+                committed.groups.sorted { $0.key < $1.key }
+                .first { $0.value.contains(member.id) }.map { Int($0.key) }
+            let isWeighted = servers[place].weight != nil
+            let weight = committed.weights[member.id].map { Int($0) }
+            servers[place].weight = weight ?? (isWeighted && committed.isHierarchical ? 1 : nil)
+        }
+        return servers != before
+    }
+}

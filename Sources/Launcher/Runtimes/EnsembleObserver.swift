@@ -1,0 +1,139 @@
+// Observes the files, the processes, and the answers of the servers.
+
+internal import Ensembles
+internal import AviaryJute
+internal import AviaryRecords
+internal import Configuration
+internal import EnsemblePlan
+internal import ServerHosts
+internal import ServerProbes
+internal import Specs
+internal import Storage
+
+/// Observes the servers of an ensemble that the launcher runs, and changes nothing.
+struct EnsembleObserver {
+    let folder: EnsembleFolder
+
+    /// Returns the present state of the servers.
+    ///
+    /// `record` lists the servers that have files, and `wanted` has their desired settings. The
+    /// addresses of members come from the committed configuration.
+    func look(
+        record: EnsembleSpec, wanted: EnsembleSpec, committed: Membership?, confirmed: Int64?
+    ) -> EnsembleView {
+        var places: [Int: Place] = [:]
+        let given = folder.given(of: record)
+        func place(_ server: ServerSpec, _ spec: EnsembleSpec) {
+            places[server.id] = Place(
+                ServerFolder(server, of: spec, in: folder.path, given: given))
+        }
+        for server in wanted.servers { place(server, wanted) }
+        let merged = record.adoptingSettings(of: wanted)
+        for server in merged.servers {
+            place(server, merged)
+            let there = wanted.servers.first { $0.id == server.id }
+            if let there, Sites.site(of: server, in: merged) !== Sites.site(of: there, in: wanted) {
+                places[server.id]?.movesTo = there.host
+            }
+        }
+        for member in committed?.members ?? [] {
+            places[Int(member.id.rawValue), default: Place(member)].adopt(member)
+        }
+        let all = places.sorted { $0.key < $1.key }.map { $0.value }
+        let pids = all.map { $0.files.flatMap { ServerProcess($0).pid } }
+        let answers = ServerAnswer.ask(zip(all, pids).map { $0.asked($1) })
+        if committed == nil, let members = EnsembleObserver.members(all.map(\.id), answers) {
+            return look(record: record, wanted: wanted, committed: members, confirmed: confirmed)
+        }
+        let summaries = answers.map(\.summary)
+        var view = EnsembleView(
+            committed: committed,
+            servers: all.indices.map { index in
+                let (place, summary) = (all[index], summaries[index])
+                var server = place.observed(pid: pids[index])
+                server.mode = server.isRunning ? .init(summary) : nil
+                if server.isRunning, server.mode == nil {
+                    server.isPaused = place.files?.isPaused ?? false
+                }
+                return server
+            }, confirmedVersion: confirmed)
+        view.judge(all.map(\.place), summaries)
+        return view
+    }
+}
+
+extension EnsembleObserver {
+    /// Returns the members that a leader reports, if enough servers follow it.
+    ///
+    /// The launcher has no session while every server has as many clients as it may have. A change
+    /// must still be possible then, because it can raise that limit.
+    ///
+    /// `ids` belong to `answers`. A leader that was cut off does not know about later changes, so a
+    /// quorum of the members must itself report the same configuration.
+    private static func members(_ ids: [Int], _ answers: [ServerAnswer]) -> Membership? {
+        guard let leader = answers.first(where: { $0.summary.mode == "leader" }),
+            let members = Membership.shown(in: leader.configuration)
+        else { return nil }
+        let agreeing = zip(ids, answers).filter { _, answer in
+            ["leader", "follower"].contains(answer.summary.mode)
+                && Membership.shown(in: answer.configuration) == members
+        }
+        let voters = Set(agreeing.map { ServerID(Int64($0.0)) })
+        return QuorumMargin(members, synced: voters).mayFail == nil ? nil : members
+    }
+
+    /// The files of a server, and its client address.
+    private struct Place {
+        let id: Int
+        var place: ServerPlace
+        /// Nil for a member that another launcher has started: it is in no record.
+        let files: ServerFolder?
+        var member: Member?
+        var movesTo: String?
+
+        init(_ files: ServerFolder) {
+            id = files.server.id
+            place = ServerPlace(host: files.clientHost, port: files.server.ports.client)
+            self.files = files
+        }
+
+        init(_ member: Member) {
+            id = Int(member.id.rawValue)
+            place = ServerPlace(member)
+            files = nil
+            self.member = member
+        }
+
+        func asked(_ pid: Int32?) -> AskedServer {
+            AskedServer(place: place, files: files, pid: pid, member: files == nil ? member : nil)
+        }
+
+        mutating func adopt(_ member: Member) {
+            place = ServerPlace(member)
+            if let host = files?.site.clientHost { place.host = host }
+        }
+
+        func observed(pid: Int32?) -> ObservedServer {
+            var server = ObservedServer(
+                id: ServerID(Int64(id)), isRunning: false, files: .none)
+            guard let files else {
+                // Only the launcher that started this server knows whether it runs.
+                server.isRunning = true
+                return server
+            }
+            server.isRunning = pid != nil
+            server.isUnreachable = !server.isRunning && files.site.problem != nil
+            server.movesTo = movesTo
+            server.isStoppedOnPurpose = !server.isRunning && files.isStoppedOnPurpose
+            server.files = files.state
+            // A removed server would refuse to start, whatever its other files say; but it can join
+            // again.
+            if !server.isRunning, server.files == .member, files.isRemoved {
+                server.files = .former
+            }
+            server.pending = files.pendingChanges
+            server.isCurrent = server.pending.isEmpty
+            return server
+        }
+    }
+}

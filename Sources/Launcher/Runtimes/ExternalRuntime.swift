@@ -1,0 +1,273 @@
+// Servers that another tool starts and stops: Apache ZooKeeper's, or Aviary's under another
+// supervisor.
+
+internal import AviaryClient
+internal import Ensembles
+internal import AviaryJute
+internal import AviaryRecords
+internal import Configuration
+internal import EnsemblePlan
+internal import ServerHosts
+internal import ServerProbes
+internal import Specs
+
+/// An ensemble in which the launcher changes only the members.
+///
+/// The launcher only knows whether a server answers. If a joining server does not answer, the
+/// launcher prints how to start it, and waits. The operator stops a server that has left. In a roll
+/// the members stay the same, and a command or the operator restarts the servers.
+final class ExternalRuntime: ChangeRuntime {
+    let addresses: ConnectString
+    let credential: OperatorCredential?
+    /// Whether every participant reports that it is an Aviary server.
+    private(set) var canHandOver = false
+    private let wanted: EnsembleSpec
+    private let goal: Membership
+    private let roll: ExternalRoll?
+    private let specFile: String
+    private let tell: (String) -> Void
+    /// Joining servers that the launcher has asked the operator to start.
+    private var asked: Set<ServerID> = []
+    /// Since when a server of a roll has not answered, and whether the operator was told.
+    private var silent: [ServerID: (since: Double, isSaid: Bool)] = [:]
+    /// All members that were observed so far, with their addresses.
+    private var known: [ServerID: Member] = [:]
+    /// Servers that have left; as far as the launcher knows, they may be stopped.
+    private var released: Set<ServerID> = []
+
+    init(
+        _ wanted: EnsembleSpec, _ credential: OperatorCredential?,
+        rolling roll: ExternalRoll? = nil, spec specFile: String = "SPEC",
+        tell: @escaping (String) -> Void
+    ) throws {
+        self.wanted = wanted
+        self.credential = credential
+        self.roll = roll
+        self.specFile = specFile
+        self.tell = tell
+        goal = try wanted.membership()
+        let doors = roll?.doors.values.map { ServerAddress(host: $0.host, port: $0.port) } ?? []
+        addresses =
+            doors.isEmpty
+            ? try ConnectString(of: wanted.servers, in: wanted) : ConnectString(servers: doors)
+    }
+
+    var status: String { "aviary status \(specFile)" }
+
+    func begin() throws { try roll?.begin() }
+    func end() { roll?.end() }
+    func finish() throws { roll?.finish() }
+
+    func watchLead(_ note: @escaping @Sendable () -> Void) -> LeadWatch? {
+        guard roll?.product == .aviary else { return nil }
+        return LeadWatch(goal.members.map { place(of: $0) }, note)
+    }
+
+    func look(committed: Membership?, confirmed: Int64?) -> EnsembleView {
+        var all = Dictionary(uniqueKeysWithValues: goal.members.map { ($0.id, $0) })
+        for member in committed?.members ?? [] {
+            all[member.id] = member
+            known[member.id] = member
+            released.remove(member.id)
+        }
+        // Keep observing a server that leaves until it may be stopped.
+        for (id, member) in known where all[id] == nil && !released.contains(id) {
+            all[id] = member
+        }
+        let members = all.values.sorted { $0.id < $1.id }
+        let places = members.map { place(of: $0) }
+        let summaries = ServerPlace.summaries(places)
+        canHandOver = zip(members, summaries).allSatisfy { member, summary in
+            committed?.isVoter(member.id) != true || summary.product == .aviary
+        }
+        for (member, summary) in zip(members, summaries) {
+            roll?.observed(member.id, summary.product)
+            if roll != nil { watch(member, isSilent: summary.version == nil) }
+        }
+        var view = EnsembleView(
+            committed: committed,
+            servers: zip(members, summaries).map { member, summary in
+                let mode = ObservedServer.Mode(summary)
+                // A member that does not answer may still run, so the change waits for it.
+                let isMember = committed.map { $0.member(member.id) != nil } ?? true
+                let hasLeft = !isMember && goal.member(member.id) == nil
+                var server = ObservedServer(
+                    id: member.id, isRunning: isMember || hasLeft || mode != nil, mode: mode,
+                    files: isMember ? .member : hasLeft ? .former : .joiner,
+                    isCurrent: roll.map { !$0.left.contains(member.id.number) } ?? true)
+                server.isElsewhere = true
+                if let roll, !server.isCurrent {
+                    server.pending = roll.pending(member.id, running: summary.productText)
+                }
+                return server
+            }, confirmedVersion: confirmed)
+        view.judge(places, summaries)
+        return view
+    }
+
+    /// Tells the operator about a server that has not answered for some seconds.
+    private func watch(_ member: Member, isSilent: Bool) {
+        guard isSilent else {
+            silent[member.id] = nil
+            return
+        }
+        let now = MonotonicClock.seconds()
+        guard let (since, isSaid) = silent[member.id] else {
+            silent[member.id] = (now, false)
+            return
+        }
+        guard !isSaid, now - since > 10 else { return }
+        silent[member.id] = (since, true)
+        tell(
+            "server \(member.id) does not answer at \(place(of: member).text). Start it: the change "
+                + "goes on when it has all data")
+    }
+
+    /// Returns the address at which a server is asked.
+    ///
+    /// A static configuration may leave the client port to the zoo.cfg of each server. Then the
+    /// port of the spec is used.
+    private func place(of member: Member) -> ServerPlace {
+        if let door = roll?.doors[member.id.number] { return door }
+        var member = member
+        let wanted = goal.member(member.id)
+        member.client = member.client ?? wanted?.client
+        // A server's own configuration may have a wildcard there.
+        if member.quorum.isWildcard, let wanted { member.quorum.host = wanted.quorum.host }
+        return ServerPlace(member)
+    }
+
+    func keep(_ view: EnsembleView) throws {
+        try roll?.checkProducts()
+        if roll != nil, let committed = view.committed { try checkMembers(committed) }
+    }
+
+    /// A roll keeps the members as they are.
+    func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
+        var goal = goal
+        // On the way back, the other voters are Apache ZooKeeper's before the leader restarts.
+        goal.handsOver = goal.handsOver && canHandOver && roll?.product != .apache
+        if roll != nil, let committed = view.committed { goal.members = committed }
+        return goal
+    }
+
+    /// Throws if the ensemble has other members than the spec.
+    ///
+    /// A roll changes no members, so it must not begin or continue then. The hosts do not count: in
+    /// a static configuration, each server may write them in its own way.
+    private func checkMembers(_ committed: Membership) throws {
+        let isHierarchical = goal.isHierarchical || committed.isHierarchical
+        let isSame =
+            goal.members.count == committed.members.count
+            && goal.members.allSatisfy { wanted in
+                committed.member(wanted.id).map { wanted.isLike($0) } ?? false
+            }
+            && (!isHierarchical
+                || goal.groups == committed.groups && goal.weights == committed.weights)
+        guard !isSame else { return }
+        throw LauncherError(
+            .failed,
+            "the ensemble has other members than the spec, and a roll changes none. To see the "
+                + "difference: 'aviary plan \(specFile)'. To change the ensemble: 'aviary apply "
+                + "\(specFile)'. To change the spec: 'aviary import HOST:PORT --out \(specFile)'")
+    }
+
+    func perform(_ step: ChangeStep, _ view: EnsembleView) throws -> Bool {
+        guard let committed = view.committed else { return false }
+        switch step {
+        case .startJoiner:
+            askForJoiners(committed, view)
+            return false
+        case .stop(let id):
+            tell("server \(id) has left the ensemble: you can stop it now")
+            released.insert(id)
+            return true
+        case .restart(let id):
+            guard let roll, let member = committed.member(id) else { return false }
+            try roll.restart(member, at: place(of: member), step, view)
+            return true
+        default: return false
+        }
+    }
+
+    /// Prints how to start the joining servers that do not answer.
+    ///
+    /// It prints all of them at once, so that the operator can start them together.
+    private func askForJoiners(_ committed: Membership, _ view: EnsembleView) {
+        for server in wanted.servers {
+            let id = ServerID(Int64(server.id))
+            guard committed.member(id) == nil, !view.isRunning(id), asked.insert(id).inserted
+            else { continue }
+            let lines = ServerFolder.lines(toJoin: committed, server)
+            tell(
+                "start server \(id) now, with reconfigEnabled=true, standaloneEnabled=false and "
+                    + "these members (it joins as an observer):\n"
+                    + lines.map { "  \($0)" }.joined(separator: "\n"))
+        }
+    }
+
+    func missing(_ id: ServerID, _ limit: String) -> LauncherError {
+        let (place, remedy) = standing(of: id)
+        if let roll { return roll.missing(id, place, limit) }
+        return LauncherError(
+            .failed,
+            "server \(id)\(place) is not up to date \(limit). Nothing more is changed. "
+                + "\(remedy.prefix(1).uppercased())\(remedy.dropFirst()). To continue, type the "
+                + "same again"
+        )
+    }
+
+    func standing(of id: ServerID) -> (place: String, remedy: String) {
+        let place = (known[id] ?? goal.member(id)).map { self.place(of: $0) }
+        let remedy: String
+        switch place.flatMap({ ServerPlace.ask("srvr", [$0])[0] }).map({ ServerSummary($0) }) {
+        case nil where asked.contains(id):
+            remedy = "it does not answer there: start it with the members shown above"
+        case nil:
+            remedy =
+                "it does not answer there: start it, and add srvr to its 4lw.commands.whitelist"
+        case let summary? where summary.mode == nil:
+            remedy = "it runs, but has no leader: its log says why"
+        case _?: remedy = "it is still catching up: give it more time with --timeout"
+        }
+        return (place.map { " at \($0.text)" } ?? "", remedy)
+    }
+
+    func refused(_ code: ErrorCode, _ step: ChangeStep) -> LauncherError {
+        let text =
+            switch code {
+            case .noAuth:
+                "the servers refuse a change of their members. Name a file with the "
+                    + "administrator's user:password: --credential FILE"
+            case .reconfigDisabled, .unimplemented:
+                "the servers run with reconfigEnabled=false, so their members cannot be changed"
+            default: "the leader refuses to \(step.text): its log says why"
+            }
+        return LauncherError(.failed, text)
+    }
+
+    func advice(about step: ChangeStep) -> String {
+        "aviary status \(specFile); the log of a server says why it does not follow. To continue: "
+            + (roll?.resume ?? "type the same again")
+    }
+}
+
+extension ServerSummary {
+    /// The product with its version, as in "Apache ZooKeeper 3.9.5"; nil without an answer.
+    fileprivate var productText: String? {
+        guard let product, let version else { return nil }
+        // The version of Apache ZooKeeper ends with the id of a build.
+        return product == .apache
+            ? "\(product.name) \(version.prefix { $0 != "-" && $0 != "," })" : product.name
+    }
+}
+
+extension Member {
+    /// Whether two descriptions can mean the same server, except for its hosts.
+    fileprivate func isLike(_ other: Member) -> Bool {
+        let isSameClient =
+            client == nil || other.client == nil || client?.port == other.client?.port
+        return role == other.role && quorum.port == other.quorum.port
+            && election.port == other.election.port && isSameClient
+    }
+}

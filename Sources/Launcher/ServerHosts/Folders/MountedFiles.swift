@@ -1,0 +1,62 @@
+// The files that keys of a spec name: keys and certificates for TLS, and a JAAS file. A container
+// has only files that are mounted.
+
+import EnsemblePlan
+package import Specs
+
+/// Finds the files that keys of zoo.cfg name.
+package enum MountedFiles {
+    /// Returns the paths, each once, in the order of the keys.
+    package static func paths(_ entries: [ConfigEntry]) throws(LauncherError) -> [String] {
+        var paths: [String] = []
+        for entry in entries where isFile(entry.key) && !entry.value.isEmpty {
+            let isPath = entry.value.unicodeScalars.allSatisfy { $0.value >= 32 }
+            guard entry.value.hasPrefix("/"), isPath else {
+                throw LauncherError(
+                    .wrong,
+                    "\(entry.key) names a mounted file, so it must be an absolute path that begins "
+                        + "with /: \(JSONValue.string(entry.value).text)")
+            }
+            if !paths.contains(entry.value) { paths.append(entry.value) }
+        }
+        return paths
+    }
+
+    /// Returns the paths for one server, whose own keys override those of the ensemble.
+    package static func paths(_ server: ServerSpec, of spec: EnsembleSpec) throws(LauncherError)
+        -> [String]
+    {
+        let own = Set(server.config.map(\.key))
+        return try paths(spec.config.filter { !own.contains($0.key) } + server.config)
+    }
+
+    private static func isFile(_ key: String) -> Bool {
+        key == "java.security.auth.login.config"
+            || (key.hasPrefix("ssl.") || key.hasPrefix("metricsProvider.ssl."))
+                && [".location", ".passwordPath"].contains { key.hasSuffix($0) }
+    }
+
+    /// Returns a unique name for each file in a Kubernetes secret.
+    ///
+    /// It is the file's own name, as far as Kubernetes allows.
+    package static func names(_ paths: [String]) -> [(path: String, name: String)] {
+        var taken: Set<String> = []
+        return paths.map { path in
+            let last = path.split(separator: "/").last ?? "file"
+            let plain = String(
+                last.map { letter in
+                    let isAllowed =
+                        letter.isASCII
+                        && (letter.isLetter || letter.isNumber || "-_.".contains(letter))
+                    return isAllowed ? letter : "-"
+                }.prefix(200))
+            var name = plain.hasPrefix(".") ? "file" + plain : plain
+            var number = 2
+            while !taken.insert(name).inserted {
+                name = "\(number)-\(plain)"
+                number += 1
+            }
+            return (path, name)
+        }
+    }
+}

@@ -1,0 +1,245 @@
+// A connection to a host by ssh. At its other end runs this same program, which is copied there
+// first.
+
+internal import ServerProbes
+internal import Specs
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+/// An open connection to HostService on a host.
+struct HostConnection: ~Copyable {
+    private var child: ChildProgram
+    private var received: [UInt8] = []
+    private let host: String
+
+    private static let patienceSeconds = 30.0
+
+    /// Connects, and copies the program to the host if it is missing there.
+    init(
+        _ host: String, _ settings: SSHSettings, program: HostProgram
+    ) throws(LauncherError) {
+        self.host = host
+        let words = HostConnection.ssh(host, settings)
+        do {
+            child = try HostConnection.greeted(words, program, host)
+        } catch {
+            guard error.isMissing else { throw LauncherError("\(host): \(error.text)") }
+            try program.put(on: host, words)
+            do { child = try HostConnection.greeted(words, program, host) } catch {
+                throw LauncherError("\(host): \(error.text)")
+            }
+        }
+    }
+
+    /// Returns the ssh command for a host, with `more` options; the remote command comes after it.
+    static func ssh(_ host: String, _ settings: SSHSettings, _ more: [String] = []) -> [String] {
+        var words = ["ssh", "-o", "BatchMode=yes", "-T"]
+        // If an option is there twice, ssh uses the first one, so the options of the spec come
+        // first.
+        for option in settings.options { words += ["-o", option] }
+        words += ["-o", "ConnectTimeout=5"]
+        words += ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"]
+        if let user = settings.user { words += ["-l", user] }
+        if let port = settings.port { words += ["-p", String(port)] }
+        if let identity = settings.identity { words += ["-i", identity] }
+        return words + more + ["--", host]
+    }
+
+    /// Starts this program as a service of this machine.
+    ///
+    /// It has a session of its own, so it completes what it has begun even if the launcher is killed.
+    init(here program: String) throws(LauncherError) {
+        host = "this machine"
+        do { child = try HostConnection.greeted([program, "host-service"]) } catch {
+            throw LauncherError(error.text)
+        }
+    }
+
+    struct Refusal: Error {
+        var text: String
+        /// Whether the program is missing on the host.
+        var isMissing: Bool
+    }
+
+    /// Starts the program on the host, and waits for its greeting for at most `seconds`.
+    static func greeted(
+        _ words: [String], _ program: HostProgram, _ host: String,
+        seconds: Double = patienceSeconds
+    ) throws(Refusal) -> ChildProgram {
+        let command = HostProgram.shell(
+            "exec \(HostProgram.quoted(program.remotePath)) host-service")
+        return try greeted(words + [command], seconds: seconds)
+    }
+
+    /// Starts a service by this command, and waits for its greeting.
+    private static func greeted(
+        _ words: [String], seconds: Double = patienceSeconds
+    ) throws(Refusal) -> ChildProgram {
+        guard let child = ChildProgram(words, input: -1) else {
+            throw Refusal(text: "\(words[0]) cannot be started: is it installed?", isMissing: false)
+        }
+        var received: [UInt8] = []
+        let hello = HostMessage(words: ["hello"])
+        if HostConnection.send(hello.bytes, to: child.input),
+            let answer = try? HostConnection.receive(
+                child.output, &received, isFirst: true, seconds: seconds),
+            answer.words == HostConnection.greeting
+        {
+            return child
+        }
+        // The program has already had its time to answer.
+        var result = child.finish(seconds: min(seconds, 2))
+        if result.errors.isEmpty {
+            result.output = String(decoding: received, as: UTF8.self) + result.output
+        }
+        guard result.code != CommandResult.tookTooLong else {
+            throw Refusal(
+                text: "no answer within \(Int(seconds)) s. Check whether "
+                    + "'\(words.dropLast().joined(separator: " ")) true' works",
+                isMissing: false)
+        }
+        let isMissing = [126, 127].contains(result.code) && !result.errors.contains("libraries")
+        throw Refusal(text: result.complaint, isMissing: isMissing)
+    }
+
+    /// The first answer of the program on a host.
+    static let greeting = ["ok", "aviary-host-1"]
+    /// The largest number of bytes that a login may print before the greeting.
+    private static let loginSizeMax = 1 << 20
+
+    /// Removes the output of the login before the greeting, such as a line from ~/.bashrc.
+    ///
+    /// Returns false until the greeting has come.
+    static func skipLogin(_ received: inout [UInt8]) -> Bool {
+        let greeting = HostMessage(words: greeting).bytes
+        var start = 0
+        while start + greeting.count <= received.count {
+            if received[start...].starts(with: greeting) {
+                received.removeFirst(start)
+                return true
+            }
+            guard let end = received[start...].firstIndex(of: UInt8(ascii: "\n")) else { break }
+            start = end + 1
+        }
+        return received.count > loginSizeMax
+    }
+
+    /// Sends a question and waits for the answer.
+    mutating func ask(
+        _ question: HostMessage, seconds: Double = patienceSeconds
+    ) throws(LauncherError) -> HostMessage {
+        guard HostConnection.send(question.bytes, to: child.input) else {
+            throw LauncherError("\(host): the connection is lost")
+        }
+        return try HostConnection.receive(child.output, &received, seconds: seconds)
+    }
+
+    /// Sends all bytes; returns false if that fails or takes too long.
+    static func send(
+        _ bytes: [UInt8], to descriptor: CInt, seconds: Double = patienceSeconds
+    ) -> Bool {
+        let end = MonotonicClock.seconds() + seconds
+        _ = fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) | O_NONBLOCK)
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = Platform.sendSome(rest, to: descriptor)
+            if count > 0 {
+                rest = rest.dropFirst(count)
+                continue
+            }
+            guard count < 0, [EAGAIN, EINTR].contains(errno) else { return false }
+            var polled = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+            let left = Int((end - MonotonicClock.seconds()) * 1000)
+            guard left > 0 else { return false }
+            _ = unsafe poll(&polled, 1, CInt(clamping: left))
+        }
+        return true
+    }
+
+    private static func receive(
+        _ descriptor: CInt, _ received: inout [UInt8], isFirst: Bool = false,
+        seconds: Double = patienceSeconds
+    ) throws(LauncherError) -> HostMessage {
+        let end = MonotonicClock.seconds() + seconds
+        var chunk = [UInt8](repeating: 0, count: 1 << 16)
+        while true {
+            if !isFirst || HostConnection.skipLogin(&received) {
+                if let message = try HostMessage.take(from: &received) { return message }
+            }
+            var polled = [pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)]
+            let left = Int((end - MonotonicClock.seconds()) * 1000)
+            let answered = left > 0 ? unsafe poll(&polled, 1, CInt(left)) : 0
+            if answered < 0, errno == EINTR { continue }
+            guard answered != 0 else {
+                throw LauncherError("no answer within \(Int(seconds)) s")
+            }
+            let count = Platform.read(descriptor, &chunk)
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { throw LauncherError("the connection is lost") }
+            received += chunk[..<count]
+        }
+    }
+}
+
+/// The program that is copied to hosts.
+///
+/// Each build has its own name there.
+struct HostProgram {
+    /// The path on this machine.
+    let path: String
+    /// The path on a host.
+    let remotePath: String
+
+    init(_ path: String, directory: String) {
+        self.path = path
+        var status = stat()
+        _ = unsafe stat(path, &status)
+        #if canImport(Darwin)
+            let time = status.st_mtimespec
+        #else
+            let time = status.st_mtim
+        #endif
+        let mark = "\(status.st_size)-\(time.tv_sec)-\(time.tv_nsec)"
+        remotePath = "\(directory)/bin/aviary-\(mark)"
+    }
+
+    /// Returns the text as one word for a shell.
+    static func quoted(_ text: String) -> String {
+        "'" + text.replacing("'", with: "'\\''") + "'"
+    }
+
+    /// Returns a command for the user's login shell.
+    ///
+    /// The shell can be any, because all of them accept a word in single quotes.
+    static func shell(_ command: String) -> String { "exec sh -c \(quoted(command))" }
+
+    /// Copies the program to the host.
+    ///
+    /// Several launchers can do this at once.
+    func put(on host: String, _ ssh: [String]) throws(LauncherError) {
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw LauncherError("\(path): \(Platform.text(of: errno))") }
+        defer { _ = Platform.close(descriptor) }
+        let target = HostProgram.quoted(remotePath)
+        let folder = HostProgram.quoted(String(remotePath.prefix(upTo: lastSlash)))
+        // With SELinux, systemd starts no program below /var/lib without this label.
+        let command = HostProgram.shell(
+            "umask 022; mkdir -p \(folder) && cat > \(target).$$ && chmod 755 \(target).$$ && "
+                + "{ chcon -t bin_t \(target).$$ 2>/dev/null; mv -f \(target).$$ \(target); }")
+        let result = Command.run(ssh + [command], input: descriptor, seconds: 600)
+        guard result.code == 0 else {
+            throw LauncherError(
+                "\(host): the program cannot be copied to \(remotePath): \(result.complaint). Name "
+                    + "a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
+            )
+        }
+    }
+
+    private var lastSlash: String.Index { remotePath.lastIndex(of: "/") ?? remotePath.startIndex }
+}

@@ -1,0 +1,49 @@
+// Ends the process of a server, and tells when it has ended. Only then may another server use its data:
+// Apache's server takes no lock on them.
+
+internal import ServerProbes
+internal import Specs
+internal import Storage
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#endif
+
+/// A process that must end before another server starts.
+struct EndingProcess {
+    let pid: Int32
+    /// When it began; nil if it had ended before.
+    ///
+    /// Another process can get its number later.
+    private let beginning: Int?
+
+    init(_ pid: Int32) {
+        self.pid = pid
+        beginning = EndingProcess.beginning(of: pid)
+    }
+
+    /// Whether it still runs.
+    var isRunning: Bool { beginning != nil && EndingProcess.beginning(of: pid) == beginning }
+
+    private static func beginning(of pid: Int32) -> Int? {
+        ProcessLine(of: pid).flatMap { $0.hasEnded ? nil : $0.beginning }
+    }
+
+    /// Ends it, if it still runs, and returns when it has ended.
+    func end() throws(LauncherError) {
+        guard isRunning else { return }
+        guard kill(pid, SIGTERM) == 0 || errno == ESRCH else {
+            throw LauncherError("its process \(pid) cannot be ended: \(Platform.text(of: errno))")
+        }
+        for count in 0..<1500 {
+            guard isRunning else { return }
+            if count == 1000 { kill(pid, SIGKILL) }
+            MonotonicClock.sleep(milliseconds: 10)
+        }
+        throw LauncherError("its process \(pid) does not end")
+    }
+}

@@ -1,0 +1,149 @@
+internal import Ensembles
+internal import AviaryRecords
+internal import EnsemblePlan
+internal import ServerHosts
+internal import ServerProbes
+internal import Specs
+
+// Checks of a server's host, its ports, and its process.
+
+extension Doctor {
+    func examinePlace(_ server: ServerFacts) -> [Finding] {
+        var findings: [Finding] = []
+        // Names of this machine alone may resolve to it.
+        let isDistributed = facts.servers.contains { other in
+            !(other.addresses ?? [""]).contains(where: isLoopback)
+        }
+        if server.isOnOtherHost, server.addresses != nil {
+            findings.append(
+                Finding(
+                    "host-elsewhere", .error, server: server.id,
+                    SpecVisit.problem(ofHosts: [server.host], ids: [server.id]),
+                    remedy: editSpec("runtime: ssh")))
+        } else if let addresses = server.addresses {
+            let isAddress = addresses == [server.host]
+            if isDistributed, server.host != "localhost", !isAddress,
+                addresses.contains(where: isLoopback)
+            {
+                findings.append(
+                    Finding(
+                        "name-is-loopback", .error, server: server.id,
+                        "\(server.host) resolves to \(addresses.joined(separator: ", ")) here: "
+                            + "this server would listen at an address that the others cannot reach",
+                        remedy: "sudoedit /etc/hosts   # remove \(server.host) from the 127.x line")
+                )
+            }
+        } else {
+            findings.append(
+                Finding(
+                    "name-unknown", .error, server: server.id,
+                    "\(server.host) does not resolve on this machine"
+                        + (server.isOnOtherHost
+                            ? ", and a host that is not this machine needs runtime: ssh in the spec"
+                            : ""),
+                    remedy:
+                        "getent hosts \(server.host)   # correct DNS, or the host in the spec"
+                ))
+        }
+        if !server.isRunning {
+            findings += server.takenPorts.map { taken -> Finding in
+                // The holder's text has this form: "server 1 of beta: 'aviary down --ensemble beta'
+                // stops it".
+                let holder = taken.holder?.split(separator: "'").map(String.init) ?? []
+                let owner = holder.first.map { $0.prefix { $0 != ":" } } ?? "another program"
+                return Finding(
+                    "port-taken", .error, server: server.id,
+                    "port \(taken.port), the \(taken.name) port of server \(server.id), is taken "
+                        + "by \(owner)",
+                    remedy: holder.count > 1
+                        ? holder[1]
+                        : "ss -tanp sport = :\(taken.port)   # shows the program; stop it, or "
+                            + "choose another port")
+            }
+        }
+        return findings
+    }
+
+    private func isLoopback(_ address: String) -> Bool {
+        address.hasPrefix("127.") || address == "::1"
+    }
+
+    private func unanswered(_ server: ServerFacts) -> Finding {
+        Finding(
+            "server-silent", .error, server: server.id,
+            "server \(server.id) does not answer srvr at \(server.host):\(server.port)",
+            remedy:
+                "echo srvr | nc \(server.host) \(server.port)   # start it, or add srvr "
+                + "to its 4lw.commands.whitelist")
+    }
+
+    func examineProcess(_ server: ServerFacts) -> [Finding] {
+        guard server.isRunning else {
+            let isHarmless =
+                server.isStoppedOnPurpose && margin.mayFail != nil && server.failure == nil
+            return [
+                Finding(
+                    "server-down", isHarmless ? .warning : .error,
+                    server: server.id,
+                    "server \(server.id) does not run"
+                        + (server.failure.map { ". It ended when it was started: \($0)" }
+                            ?? (server.isStoppedOnPurpose ? ": it was stopped" : "")),
+                    remedy: server.damage != nil
+                        ? replacement(of: server)
+                        : verb("start \(server.id)")
+                            + (server.failure == nil ? "" : "   # after you have corrected that"),
+                    repair: server.isStoppedOnPurpose || server.damage != nil
+                        ? nil : .start(server: server.id))
+            ]
+        }
+        guard !server.isPaused else {
+            return [
+                Finding(
+                    "server-paused", .error, server: server.id,
+                    "server \(server.id) is paused: a signal has stopped its process",
+                    remedy: verb("resume \(server.id)"), repair: .resume(server: server.id))
+            ]
+        }
+        guard server.mode != nil else {
+            if facts.isExternal { return [unanswered(server)] }
+            // No restart changes a promise.
+            let remedy =
+                epochBeforePromise(of: server) == nil
+                ? verb("restart \(server.id)") + "   # why: " + verb("logs \(server.id)")
+                : replacement(of: server)
+            return [
+                Finding(
+                    "server-silent", .error, server: server.id,
+                    "server \(server.id) runs but answers no clients",
+                    remedy: margin.mayFail == nil ? bringBackMajority : remedy)
+            ]
+        }
+        var findings: [Finding] = []
+        if let lag = server.lag, lag > EnsembleStatus.lagMax {
+            findings.append(
+                Finding(
+                    "server-behind", .warning, server: server.id,
+                    "server \(server.id) is \(lag) transactions behind the leader",
+                    remedy: verb("wait --for synced") + "   # if needed with a larger --timeout"))
+        }
+        if !server.pending.isEmpty {
+            findings.append(
+                Finding(
+                    "restart-pending", .warning, server: server.id,
+                    "server \(server.id) still runs with old settings: "
+                        + server.pending.text,
+                    remedy: verb("apply")))
+        }
+        if let version = server.configurationVersion, let committed = facts.committed,
+            version != hex(committed.version)
+        {
+            findings.append(
+                Finding(
+                    "configuration-behind", .warning, server: server.id,
+                    "server \(server.id) uses configuration version \(version), but the leader "
+                        + "uses \(hex(committed.version))",
+                    remedy: verb("wait") + "   # it catches up, or a restart helps"))
+        }
+        return findings
+    }
+}

@@ -1,0 +1,126 @@
+internal import Ensembles
+internal import AviaryRecords
+internal import Configuration
+internal import EnsemblePlan
+internal import ServerHosts
+internal import ServerProbes
+
+// What the servers themselves know to be wrong, and trees that differ.
+
+extension Doctor {
+    /// Returns one finding for each warning, however many servers have it.
+    func examineWarnings() -> [Finding] {
+        var order: [ServerWarning] = []
+        var ids: [ServerWarning: [Int]] = [:]
+        for server in facts.servers {
+            // The comparison of all trees says more than one server can.
+            for warning in server.allWarnings where warning.kind != .tree {
+                if ids[warning] == nil { order.append(warning) }
+                if ids[warning]?.last != server.id { ids[warning, default: []].append(server.id) }
+            }
+        }
+        return order.map { finding(of: $0, ids[$0] ?? []) }
+    }
+
+    private func finding(of warning: ServerWarning, _ ids: [Int]) -> Finding {
+        let code =
+            switch warning.kind {
+            case .answers, .watches, .disks, .tree: "trouble-ahead"
+            case .counters: warning.isError ? "counter-ended" : "counter-ending"
+            case .certificates: warning.isError ? "certificate-ended" : "certificate-ending"
+            case .files: "files-damaged"
+            case .acls: "acl-unknown"
+            }
+        return Finding(
+            code, warning.isError ? .error : .warning, server: ids.count == 1 ? ids[0] : nil,
+            "\(named(ids)): \(warning.text)", remedy: remedy(of: warning.kind, ids))
+    }
+
+    private func remedy(of kind: EarlyWarning, _ ids: [Int]) -> String {
+        switch kind {
+        case .answers: return byHand("store less in the znode, or spread its children over several")
+        case .watches: return byHand("let fewer clients watch the znode, or store less in it")
+        case .disks: return byHand("make room, or set autopurge.purgeInterval=1")
+        case .counters:
+            return byHand("stop the clients of the znode, delete it, and create it again")
+        case .acls: return byHand("as the administrator, set an ACL on the znode, or delete it")
+        case .certificates:
+            if facts.isPlanned {
+                return byHand("renew the file, or remove a CA that is not in use")
+            }
+            guard !facts.isExternal else {
+                return byHand("renew the file. Restart the servers unless they reload certificates")
+            }
+            let settings = facts.servers.map(\.settings)
+            if settings.allSatisfy({ $0.tls.reloads && $0.quorumTLS.reloads }) {
+                return byHand("renew the file: running servers reload it within seconds")
+            }
+            // A roll needs a majority.
+            return (margin.mayFail == nil ? startAnew(facts.servers) : verb("roll"))
+                + "   # after you have renewed the file"
+        case .files, .tree:
+            let task =
+                "check the disk, and jobs that delete files. The next start ends this warning"
+            guard !facts.isExternal else { return byHand(task) }
+            return verb("logs " + ids.map(String.init).joined(separator: " ")) + "   # \(task)"
+        }
+    }
+
+    private func named(_ ids: [Int]) -> String {
+        (ids.count == 1 ? "server " : "servers ") + ids.map(String.init).joined(separator: ", ")
+    }
+
+    // MARK: Trees
+
+    /// Reports servers with different trees.
+    ///
+    /// `--fix` never repairs this: the repair gives up the data that only the odd server has.
+    func examineTrees() -> [Finding] {
+        guard let largest = facts.treeGroups.first else { return [] }
+        let text = EnsembleStatus.text(ofTrees: facts.treeGroups)
+        let agreeing = Set(largest.map { ServerID(Int64($0)) })
+        guard QuorumMargin(facts.committed ?? facts.wanted, synced: agreeing).mayFail != nil else {
+            return [
+                Finding(
+                    "tree-differs", .error, text + ". No majority is known to agree",
+                    remedy: facts.servers.contains { $0.mode == nil }
+                        ? bringBack
+                        : byHand(
+                            "choose the right tree: see \"A tree that differs\" in OPERATING.md"))
+            ]
+        }
+        let odd = facts.treeGroups.dropFirst().flatMap { $0 }.sorted()
+        let words = odd.map(String.init).joined(separator: " ")
+        let leader = facts.servers.first { $0.mode == "leader" && odd.contains($0.id) }
+        // A new server copies the leader's tree. So the odd servers stop first: one of them may lead.
+        let remedy =
+            facts.isExternal
+            ? byHand(
+                "stop \(named(odd)) and move the version-2 folders there away. Start again when "
+                    + "another server leads")
+            : verb("stop \(words)") + " && " + verb("replace \(words)")
+                + "   # the new server copies the tree of the majority"
+        return [
+            Finding(
+                "tree-differs", .error, server: odd.count == 1 ? odd[0] : nil,
+                text
+                    + (leader.map { ". The leader, server \($0.id), is not with the majority" }
+                        ?? ""),
+                remedy: remedy)
+        ]
+    }
+}
+
+extension ServerFacts {
+    /// The warnings with a sentence, and one general sentence for each kind that has more.
+    fileprivate var allWarnings: [ServerWarning] {
+        let more = EarlyWarning.allCases.compactMap { kind -> ServerWarning? in
+            let told = warnings.count { $0.kind == kind }
+            let count = earlyWarnings[kind.rawValue, default: 0]
+            guard count > told else { return nil }
+            let rest = told == 0 ? "The log says which" : "The log names \(count - told) more"
+            return ServerWarning(kind, "\(kind.text). \(rest)")
+        }
+        return warnings + more
+    }
+}

@@ -1,0 +1,176 @@
+package import Ensembles
+internal import AviaryJute
+internal import AviaryRecords
+internal import Configuration
+internal import EnsemblePlan
+internal import ServerHosts
+internal import ServerProbes
+internal import Specs
+internal import Storage
+
+/// Collects the facts about the servers of an ensemble, on all hosts, for the doctor.
+///
+/// A visit changes nothing. It only writes a file of a few kilobytes to measure the disk, and
+/// deletes it.
+package struct DoctorVisit {
+    private let ensemble: ManagedEnsemble
+    /// Whether the visit only reads, because it is repeated while the ensemble works.
+    ///
+    /// It does not measure disks, and does not try whether the ports of stopped servers are free: a
+    /// server that starts at this moment would find its port in use.
+    private let isPassive: Bool
+
+    /// Prepares a visit to `ensemble`.
+    package init(_ ensemble: ManagedEnsemble, isPassive: Bool = false) {
+        self.ensemble = ensemble
+        self.isPassive = isPassive
+    }
+
+    /// Collects the present facts.
+    package func facts() throws -> DoctorFacts {
+        let status = ensemble.status()
+        let lags = status.lags { ensemble.status() }
+        // After an interrupted change, running servers may still need the settings of the desired
+        // spec.
+        let wanted = try ensemble.folder.loadWanted() ?? ensemble.spec
+        let spec = ensemble.spec.adoptingSettings(of: wanted)
+        let given = ensemble.folder.given(of: ensemble.spec)
+        let servers = ensemble.servers.map { folder in
+            var facts = look(at: folder)
+            if facts.unreachable == nil {
+                let server = spec.servers.first { $0.id == facts.id } ?? folder.server
+                let pending =
+                    ServerFolder(server, of: spec, in: ensemble.folder.path, given: given)
+                    .pendingChanges
+                if facts.isRunning { facts.pending = pending }
+                // Settings that wait for a restart also differ from the spec, but they are no edits
+                // by hand.
+                facts.editedKeys.removeAll { key in pending.contains { $0.key == key } }
+            }
+            if let seen = status.servers.first(where: { $0.id == facts.id }) {
+                facts.adopt(seen, lag: lags[facts.id])
+            }
+            return facts
+        }
+        var facts = DoctorFacts(
+            ensemble: ensemble.folder.name,
+            wanted: try wanted.membership(), servers: servers)
+        facts.identity = ensemble.folder.identity
+        facts.committed = committed(status.leader)
+        facts.hasBegun = (try? ensemble.hasBegun()) ?? false
+        facts.isChangeInterrupted = ensemble.folder.hasOpenChange && !ensemble.isChanging
+        facts.isRestoreInterrupted = ensemble.folder.hasOpenRestore && !ensemble.isChanging
+        facts.openRecovery = ensemble.folder.openRecovery
+        facts.specOnRecord = ensemble.folder.staleSpecFile == nil ? ensemble.folder.specFile : nil
+        facts.hasUnknownObserver = status.hasUnknownObserver
+        facts.treeGroups = status.treeGroups()
+        facts.canGrow = ensemble.spec.runtime != "ssh"
+        if ensemble.spec.runtime == "process" { facts.openFilesMax = MachineProbe.openFilesMax }
+        if ensemble.folder.operatorCredential != nil {
+            let file = ensemble.folder.path + "/operator"
+            facts.credentialFile = file
+            facts.isCredentialPublic = MachineProbe.isOpenToOthers(file)
+        }
+        return facts
+    }
+
+    /// Returns the members that the leader shows in its answer to `conf`.
+    private func committed(_ leader: ServerStatus?) -> Membership? {
+        guard let leader,
+            let folder = ensemble.servers.first(where: { $0.server.id == leader.id })
+        else { return nil }
+        let question = FourLetterClient.Question(
+            word: "conf", host: folder.clientHost, port: folder.server.ports.client)
+        return FourLetterClient.ask([question])[0].flatMap { Membership.shown(in: $0) }
+    }
+
+    // MARK: One server
+
+    private func look(at folder: ServerFolder) -> ServerFacts {
+        var facts = ServerFacts(id: folder.server.id, directory: folder.path)
+        facts.host = folder.server.host
+        let process = ServerProcess(folder)
+        let pid = process.pid
+        facts.isRunning = pid != nil
+        facts.unreachable = pid == nil ? folder.site.problem : nil
+        guard facts.unreachable == nil else { return facts }
+        facts.isPaused = pid.flatMap { folder.site.usage(of: folder, $0) }?.isPaused ?? false
+        facts.isStoppedOnPurpose = ensemble.isMeantToBeStopped(folder)
+        readConfiguration(of: folder, &facts)
+        readData(of: folder, &facts)
+        facts.addresses = folder.site.addresses(of: folder.server.host)
+        facts.clock = folder.site.clock
+        facts.binary = folder.server.binary
+        guard !facts.isRunning else { return facts }
+        facts.failure = folder.failureToStart
+        facts.damage = damage(of: folder) ?? facts.failure.flatMap { StorageError.damage(in: $0) }
+        guard !isPassive else { return facts }
+        facts.takenPorts = folder.site.taken(folder.server.ports).map { taken in
+            var taken = taken
+            taken.holder = ensemble.folder.holder(of: taken.port)
+            return taken
+        }
+        return facts
+    }
+
+    private func readConfiguration(of folder: ServerFolder, _ facts: inout ServerFacts) {
+        guard let text = read(folder.configurationPath, folder) else {
+            facts.hasConfiguration = false
+            facts.hasSnapshot = true
+            return
+        }
+        let parsed = ServerConfiguration.parse(text, file: folder.configurationPath)
+        facts.settings = parsed.configuration
+        facts.problems = parsed.problems
+        facts.editedKeys = folder.editedKeys
+        facts.membersFile = parsed.configuration.dynamicConfigFile
+        guard let file = parsed.configuration.dynamicConfigFile else {
+            facts.members = parsed.configuration.membership
+            return
+        }
+        facts.members = read(file, folder).flatMap { try? DynamicFile.parse($0, file: file) }
+    }
+
+    private func readData(of folder: ServerFolder, _ facts: inout ServerFacts) {
+        facts.data = folder.site.inspect(folder.dataDirectory, measuresSpeed: !isPassive)
+        facts.logs =
+            folder.server.dataLogDir.map { folder.site.inspect($0, measuresSpeed: !isPassive) }
+            ?? facts.data
+        if let line = read(folder.dataDirectory + "/myid", folder) {
+            let first = line.split(separator: "\n", omittingEmptySubsequences: false).first ?? ""
+            facts.myID = Int(first).map(MyIDFact.id) ?? .unreadable(String(first))
+        } else {
+            facts.myID = .missing
+        }
+        let snapshots = folder.dataDirectory + "/version-2"
+        let logs = facts.logs.path + "/version-2"
+        facts.hasSnapshot = names(in: snapshots, folder).contains { $0.hasPrefix("snapshot.") }
+        facts.hasLog = names(in: logs, folder).contains { $0.hasPrefix("log.") }
+        facts.acceptedEpoch = epoch(snapshots + "/acceptedEpoch", folder)
+        facts.currentEpoch = epoch(snapshots + "/currentEpoch", folder)
+    }
+
+    /// Returns what is wrong with the snapshots of a stopped server; nil if it can start from them.
+    private func damage(of folder: ServerFolder) -> String? {
+        let problem = Recovery.problem(
+            ofSnapshotsIn: folder.dataDirectory + "/version-2", of: folder.fileSystem)
+        guard let problem, problem.code == .damaged else { return nil }
+        return "\(problem.path): \(problem.message)"
+    }
+
+    // MARK: Files
+
+    private func names(in directory: String, _ folder: ServerFolder) -> [String] {
+        (try? folder.fileSystem.list(directory)) ?? []
+    }
+
+    private func read(_ path: String, _ folder: ServerFolder) -> String? {
+        ((try? AtomicFile.read(path, in: folder.fileSystem)) ?? nil).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+    }
+
+    private func epoch(_ path: String, _ folder: ServerFolder) -> Int? {
+        read(path, folder).flatMap { Int($0.prefix { $0.isNumber }) }
+    }
+}

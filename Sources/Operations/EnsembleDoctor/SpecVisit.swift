@@ -1,0 +1,213 @@
+package import Ensembles
+internal import AviaryJute
+internal import AviaryRecords
+internal import Configuration
+internal import ServerHosts
+internal import ServerProbes
+package import Specs
+internal import Storage
+
+/// Collects the facts about servers that a spec describes: before they start, or if another tool
+/// starts them.
+package struct SpecVisit {
+    private var spec: EnsembleSpec
+    private let file: String
+    private let home: EnsembleHome
+    private let binary: String?
+
+    /// Prepares a visit to the ensemble of `spec`, which was read from `file`.
+    ///
+    /// `binary` starts its servers. If it is given, the servers also try to read the files that
+    /// their settings name.
+    package init(
+        _ spec: EnsembleSpec, file: String, home: EnsembleHome, binary: String? = nil
+    ) {
+        self.binary = binary
+        self.spec = spec
+        self.file = file
+        self.home = home
+    }
+
+    /// Collects the present facts.
+    package mutating func facts() async throws -> DoctorFacts {
+        let obstacles = spec.runtime == "external" ? [] : prepare()
+        var facts = DoctorFacts(
+            ensemble: spec.name, wanted: try spec.membership(), servers: [])
+        facts.specFile = file
+        if spec.runtime == "external" {
+            facts.isExternal = true
+            lookAtRunning(&facts)
+            for place in facts.servers.indices where facts.servers[place].mode != nil {
+                facts.servers[place].clock = await ServerClock.ask(
+                    facts.servers[place], adminPort: folders[place].server.ports.admin)
+            }
+        } else {
+            facts.isPlanned = true
+            if spec.runtime == "process" { facts.openFilesMax = MachineProbe.openFilesMax }
+            facts.identity = home.folder(spec.name).identity
+            facts.servers = folders.map { lookAhead($0) }
+            rehearse(&facts)
+            let taken = facts.servers.flatMap(\.takenPorts).map { "port \($0.port)," }
+            facts.obstacles = obstacles.filter { text in !taken.contains { text.contains($0) } }
+        }
+        return facts
+    }
+
+    /// Gives the spec the ids, ports and addresses of the existing ensemble.
+    ///
+    /// Returns why `up` would fail.
+    private mutating func prepare() -> [String] {
+        let folder = home.folder(spec.name)
+        var obstacles: [String] = []
+        do {
+            if let known = try folder.load() {
+                // Other servers are no obstacle: `apply` changes the members.
+                if folder.servers(of: spec, differFrom: known) == nil {
+                    do { _ = try ManagedEnsemble(spec, in: folder, binary: binary ?? "") } catch {
+                        obstacles.append(String(describing: error))
+                    }
+                }
+                spec = folder.startable(folder.meaning(of: spec), known: known).spec
+                for place in spec.servers.indices {
+                    let server = spec.servers[place]
+                    guard let old = known.servers.first(where: { $0.id == server.id }) else {
+                        continue
+                    }
+                    spec.servers[place].ports = server.ports(after: old.ports) { $1 }
+                    for port in spec.servers[place].ports.all where !old.ports.all.contains(port) {
+                        guard spec.runtime == "process", MachineProbe.isTaken(port) else {
+                            continue
+                        }
+                        obstacles.append(
+                            "port \(port), a port of server \(server.id), is taken by another "
+                                + "program: 'ss -tanp sport = :\(port)' shows it")
+                    }
+                    spec.servers[place].arePortsChosen = true
+                }
+            } else {
+                // The finding about its hosts explains it.
+                guard SpecVisit.problemOfHosts(spec) == nil else { return [] }
+                spec = spec.closedByDefault()
+            }
+        } catch { return [String(describing: error)] }
+        guard binary != nil else { return obstacles }
+        return obstacles + ManagedEnsemble(checking: spec, in: folder).obstacles()
+    }
+
+    private var folders: [ServerFolder] {
+        spec.servers.map { ServerFolder($0, of: spec, in: home.path + "/" + spec.name) }
+    }
+
+    // MARK: Servers that are not started yet
+
+    private func lookAhead(_ folder: ServerFolder) -> ServerFacts {
+        var facts = ServerFacts(id: folder.server.id, directory: folder.path)
+        facts.host = folder.server.host
+        let parsed = ServerConfiguration.parse(
+            folder.configurationText, file: folder.configurationPath)
+        facts.settings = parsed.configuration
+        facts.problems = parsed.problems
+        // Another host would first need the program.
+        facts.isRunning = spec.runtime != "ssh" && ServerProcess(folder).pid != nil
+        facts.data = DirectoryFacts(folder.dataDirectory)
+        facts.logs = folder.server.dataLogDir.map { DirectoryFacts($0) } ?? facts.data
+        // In containers and on other hosts, names, ports and disks differ from those of this
+        // machine.
+        guard spec.runtime == "process" else { return facts }
+        facts.addresses = FourLetterClient.names(of: folder.server.host)
+        facts.data = MachineProbe.inspect(folder.dataDirectory, isToBeMade: true)
+        facts.logs =
+            folder.server.dataLogDir.map { MachineProbe.inspect($0, isToBeMade: true) }
+            ?? facts.data
+        facts.isOnOtherHost = !MachineProbe.isHere(folder.server.host)
+        if !facts.isRunning, folder.server.arePortsChosen {
+            facts.takenPorts = MachineProbe.taken(folder.server.ports).map { taken in
+                var taken = taken
+                taken.holder = home.folder(spec.name).holder(of: taken.port)
+                return taken
+            }
+        }
+        return facts
+    }
+
+    /// Lets servers try to read the files that their settings name.
+    ///
+    /// Servers with the same settings read the same files, so one of them tries for all.
+    private func rehearse(_ facts: inout DoctorFacts) {
+        guard spec.runtime == "process", let binary else { return }
+        var tried: [[ConfigEntry]] = []
+        for (place, folder) in folders.enumerated() where !facts.servers[place].isRunning {
+            let settings = spec.config + folder.server.config
+            guard !tried.contains(settings) else { continue }
+            tried.append(settings)
+            let known = facts.servers[place].problems.map(\.message)
+            facts.servers[place].problems += StartRehearsal(folder, binary: binary).problems()
+                .filter { problem in !known.contains { problem.message.contains($0) } }
+        }
+    }
+
+    /// Returns the reason why `up` cannot start the servers of a spec here; nil if their hosts are
+    /// this machine.
+    package static func problemOfHosts(_ spec: EnsembleSpec) -> String? {
+        guard spec.runtime == "process" else { return nil }
+        let others = spec.servers.filter { !MachineProbe.isHere($0.host) }
+        guard !others.isEmpty else { return nil }
+        return problem(ofHosts: others.map(\.host), ids: others.map(\.id))
+    }
+
+    static func problem(ofHosts hosts: [String], ids: [Int]) -> String {
+        let isOne = ids.count == 1
+        let names = ids.map(String.init).joined(separator: ", ")
+        let places = Set(hosts).sorted().joined(separator: ", ")
+        return "Server\(isOne ? "" : "s") \(names) cannot start here: \(places) "
+            + "\(Set(hosts).count == 1 ? "is" : "are") not this machine. To start each server on "
+            + "its host, add to the spec: runtime: ssh"
+    }
+
+    // MARK: Servers that another tool starts
+
+    private func lookAtRunning(_ facts: inout DoctorFacts) {
+        let folders = folders
+        let spec = spec
+        let status = EnsembleStatus.external(spec)
+        facts.hasUnknownObserver = status.hasUnknownObserver
+        facts.treeGroups = status.treeGroups()
+        let lags = status.lags { EnsembleStatus.external(spec) }
+        let texts = FourLetterClient.ask(
+            folders.map {
+                FourLetterClient.Question(
+                    word: "conf", host: $0.clientHost, port: $0.server.ports.client)
+            })
+        facts.servers = zip(folders, texts).map { folder, text in
+            var server = ServerFacts(id: folder.server.id, directory: folder.path)
+            server.host = folder.server.host
+            server.port = folder.server.ports.client
+            server.addresses = FourLetterClient.names(of: folder.server.host)
+            server.hasConfiguration = text != nil
+            server.settings = settings(text)
+            server.data = DirectoryFacts(server.settings.dataDirectory)
+            if let seen = status.servers.first(where: { $0.id == server.id }) {
+                server.adopt(seen, lag: lags[server.id])
+            }
+            return server
+        }
+        if let leader = facts.servers.firstIndex(where: { $0.mode == "leader" }) {
+            facts.committed = texts[leader].flatMap { Membership.shown(in: $0) }
+        }
+    }
+
+    /// Returns the settings that a server reports; the others have their default values.
+    private func settings(_ text: String?) -> ServerConfiguration {
+        var settings = ServerConfiguration()
+        guard let text else { return settings }
+        let told = ["tickTime=", "initLimit=", "syncLimit=", "dataDir="]
+        let lines = text.split(separator: "\n").filter { line in
+            told.contains { line.hasPrefix($0) }
+        }
+        settings =
+            ServerConfiguration.parse(lines.joined(separator: "\n"), file: "conf").configuration
+        // The server has just answered one of these words.
+        settings.fourLetterWords = "*"
+        return settings
+    }
+}

@@ -1,0 +1,50 @@
+internal import Ensembles
+internal import EnsemblePlan
+
+/// The settings of a rendering that are not in the spec.
+package struct RenderOptions: Sendable {
+    /// The image of the containers.
+    package var image = "aviary"
+    /// The path of the program on the hosts (systemd).
+    package var binary = "/usr/local/bin/aviary"
+    /// The number of servers at the first start, if the ensemble has grown; nil means all.
+    package var firstCount: Int?
+    /// The `user:password` of the administrator, who may change the members.
+    package var authentication: String
+
+    /// Creates options with the administrator's credential, or with a new random one.
+    package init(authentication: String? = nil) {
+        self.authentication = authentication ?? OperatorCredential.random().authentication
+    }
+}
+
+/// A rendered file.
+package struct RenderedFile: Equatable, Sendable {
+    /// The name of the file, without a folder.
+    package var name: String
+    /// The content of the file.
+    package var text: String
+}
+
+/// Formats text for the rendered files.
+package enum RenderText {
+    /// Returns any text as a YAML string.
+    static func quoted(_ text: String) -> String { JSONValue.string(text).text }
+
+    /// Returns the text as a YAML string in which `$` stays a `$`.
+    ///
+    /// Compose would replace `$NAME`, and Kubernetes `$(NAME)`. Both read `$$` as one `$`.
+    static func quotedForExpansion(_ text: String) -> String {
+        quoted(text.split(separator: "$", omittingEmptySubsequences: false).joined(separator: "$$"))
+    }
+
+    /// Returns the text with every line indented by `count` spaces.
+    static func indented(_ text: String, by count: Int) -> String {
+        let margin = String(repeating: " ", count: count)
+        return text.split(separator: "\n", omittingEmptySubsequences: false)
+            .map { $0.isEmpty ? "" : margin + $0 }.joined(separator: "\n")
+    }
+
+    /// Returns "1 server", "3 servers" and so on.
+    static func servers(_ count: Int) -> String { count == 1 ? "1 server" : "\(count) servers" }
+}

@@ -1,0 +1,114 @@
+// Writes a systemd unit for each server, with the server's whole configuration.
+
+internal import ContainerImage
+internal import ServerHosts
+package import Specs
+
+/// Renders systemd units.
+package enum SystemdUnits {
+    /// Returns a unit for each server, to install on the host that the spec names.
+    package static func render(
+        _ spec: EnsembleSpec, _ options: RenderOptions
+    ) throws(LauncherError) -> [RenderedFile] {
+        // As with 'aviary up': if all servers are on this machine, they serve only this machine.
+        let spec = spec.closedByDefault()
+        var files: [RenderedFile] = []
+        for server in spec.servers { files.append(try unit(server, spec, options)) }
+        return files
+    }
+
+    /// Returns the name of a server's unit.
+    static func name(_ server: ServerSpec, _ spec: EnsembleSpec) -> String {
+        "aviary-\(spec.name)-\(server.id).service"
+    }
+
+    private static func unit(
+        _ server: ServerSpec, _ spec: EnsembleSpec, _ options: RenderOptions
+    ) throws(LauncherError) -> RenderedFile {
+        let variables = ContainerVariables(spec: spec)
+        let home = "/var/lib/aviary/\(spec.name)-\(server.id)"
+        let data = server.dataDir ?? home + "/data"
+        let members = ContainerVariables.members(spec).joined(separator: " ")
+        var environment: [ContainerVariables.Variable] = [
+            ("ZOO_MY_ID", String(server.id)), ("ZOO_SERVERS", members),
+            ("ZOO_CONF_DIR", home), ("ZOO_DATA_DIR", data),
+            ("ZOO_DATA_LOG_DIR", server.dataLogDir ?? data),
+        ]
+        environment += try variables.common()
+        if let port = server.ports.admin {
+            environment.append(("ZOO_CFG_admin_serverPort", String(port)))
+        }
+        environment += try variables.own(server)
+        if let address = spec.listenAddress(of: server) {
+            // The client address is in the member list. Addresses that the spec's config sets have
+            // priority.
+            let names = [
+                "ZOO_CFG_admin_serverAddress", "ZOO_CFG_secureClientPortAddress",
+                "ZOO_CFG_metricsProvider_httpHost",
+            ]
+            for name in names where !environment.contains(where: { $0.name == name }) {
+                environment.append((name, address))
+            }
+        }
+        let lines = environment.map {
+            "Environment=\(SystemdText.quoted("\($0.name)=\($0.value)"))\n"
+        }.joined()
+        let name = name(server, spec)
+        let files = try MountedFiles.paths(server, of: spec)
+        let sandbox = SystemdSandbox(
+            written: [server.dataDir, server.dataLogDir].compactMap { $0 },
+            read: files + [options.binary])
+        let note =
+            files.isEmpty
+            ? ""
+            : "\n# The server's user must be able to read \(files.joined(separator: ", "))."
+        let text = """
+            # Server \(server.id) of the ensemble \(spec.name), for the host \(server.host), made by
+            # 'aviary render systemd'. As root on that host:
+            #   cp \(name) /etc/systemd/system/ && systemctl daemon-reload
+            #   systemctl enable --now \(name)\(note)
+            [Unit]
+            Description=ZooKeeper server \(server.id) of \(spec.name.replacing("%", with: "%%"))
+            After=network-online.target
+            Wants=network-online.target
+
+            [Service]
+            ExecStart=\(SystemdText.quoted(options.binary)) entrypoint
+            \(lines)\(owner(server, spec, sandbox))Restart=always
+            RestartSec=2
+            # The server first writes all queued transactions, which can take a moment.
+            TimeoutStopSec=30
+            LimitNOFILE=65536
+            LimitNICE=-4
+            NoNewPrivileges=yes
+            ProtectSystem=strict
+            \(sandbox.lines)
+
+            [Install]
+            WantedBy=multi-user.target
+
+            """
+        return RenderedFile(name: name, text: text)
+    }
+
+    /// Returns the lines for the server's user and for the folders that it may write.
+    private static func owner(
+        _ server: ServerSpec, _ spec: EnsembleSpec, _ sandbox: SystemdSandbox
+    ) -> String {
+        let state = "StateDirectory=aviary/\(spec.name)-\(server.id)\n"
+        let places = sandbox.written
+        guard !places.isEmpty else {
+            // A dynamic user always has a private /tmp.
+            return (sandbox.seesTemporaryFiles ? "User=zookeeper\n" : "DynamicUser=yes\n") + state
+        }
+        let paths = places.map(SystemdText.quoted).joined(separator: " ")
+        return """
+            # These folders are on their own disks, so they need a permanent owner:
+            # 'useradd --system zookeeper' creates that user.
+            User=zookeeper
+            ExecStartPre=+install -d -o zookeeper -g zookeeper \(paths)
+            ReadWritePaths=\(places.map { "-" + $0 }.map(SystemdText.quoted).joined(separator: " "))
+            \(state)
+            """
+    }
+}

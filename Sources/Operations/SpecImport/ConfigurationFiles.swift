@@ -1,0 +1,110 @@
+// Reads zoo.cfg files for an import, with their dynamic files and myid files.
+
+internal import AviaryRecords
+internal import Configuration
+internal import Specs
+internal import Storage
+
+extension EnsembleImport {
+    /// Makes a spec from zoo.cfg files, or from directories that contain one each.
+    package static func configurations(
+        _ paths: [String], name: String
+    ) throws -> EnsembleImport {
+        var files: [ConfigurationFile] = []
+        var notes: [String] = []
+        for path in paths {
+            let reader = ConfigurationReader(try file(at: path))
+            files.append(try reader.read(&notes))
+        }
+        var result = try ConfigurationImport.run(name: name, files: files)
+        result.notes = notes + result.notes
+        return result
+    }
+
+    private static func file(at path: String) throws -> String {
+        let fileSystem = POSIXFileSystem()
+        guard try fileSystem.exists(path) else {
+            throw LauncherError(
+                .wrong, "there is no file \(path). Name a zoo.cfg, or a directory with one")
+        }
+        let inside = path + "/zoo.cfg"
+        if try fileSystem.exists(inside) { return inside }
+        guard let names = try? fileSystem.list(path) else { return path }
+        let others = names.filter { $0.hasSuffix(".cfg") || $0.hasSuffix(".conf") }.sorted()
+        let hint =
+            others.first.map { "aviary import \(ShellWord.quoted("\(path)/\($0)"))" }
+            ?? "aviary import ZOO_CFG"
+        throw LauncherError(
+            .wrong, "There is no zoo.cfg in the folder \(path). Name the file itself: \(hint)")
+    }
+}
+
+/// Reads one zoo.cfg with the files that belong to it.
+private struct ConfigurationReader {
+    let path: String
+    private let fileSystem = POSIXFileSystem()
+
+    init(_ path: String) { self.path = path }
+
+    private var folder: String {
+        path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+    }
+
+    func read(_ notes: inout [String]) throws -> ConfigurationFile {
+        guard let text = try text(of: path) else {
+            throw LauncherError(.wrong, "\(path) cannot be read: 'ls -l \(path)' shows why")
+        }
+        let (configuration, problems) = ServerConfiguration.parse(text, file: path)
+        let errors = problems.filter { $0.severity == .error }
+        guard errors.isEmpty else {
+            let all = errors.map(\.description).joined(separator: "\n")
+            throw LauncherError(
+                .wrong, all + "\nNo server would start from this file. Correct it first")
+        }
+        notes += problems.map(\.description)
+        var file = ConfigurationFile(
+            path: path, configuration: configuration, membership: configuration.membership)
+        if let dynamic = configuration.dynamicConfigFile {
+            file.membership = try membership(in: dynamic)
+        }
+        file.id = try id(configuration.dataDirectory)
+        return file
+    }
+
+    /// Reads the dynamic file from its path; if the files were copied, from the folder of the
+    /// zoo.cfg.
+    private func membership(in dynamic: String) throws -> Membership {
+        let name = dynamic.split(separator: "/").last.map(String.init) ?? dynamic
+        for candidate in [dynamic, "\(folder)/\(name)"] {
+            guard let text = try text(of: candidate) else { continue }
+            let membership: Membership
+            do throws(ConfigurationProblem) {
+                membership = try DynamicFile.parse(text, file: candidate)
+            } catch {
+                throw LauncherError(.wrong, "\(error.description). Correct that line first")
+            }
+            guard membership.members.isEmpty else { return membership }
+            throw LauncherError(
+                .wrong,
+                "\(candidate) lists no server, but \(path) takes its members from it. Copy the "
+                    + "file from another server of the ensemble, or import that server: aviary "
+                    + "import HOST:PORT")
+        }
+        throw LauncherError(
+            .wrong,
+            "\(path) needs the dynamic file \(dynamic), which is missing: copy it to \(folder)")
+    }
+
+    /// Returns the id from the server's `myid` file; nil if no such file has a valid id.
+    private func id(_ data: String) throws(StorageError) -> Int? {
+        for candidate in ["\(data)/myid", "\(folder)/\(data)/myid", "\(folder)/myid"] {
+            guard let text = try text(of: candidate) else { continue }
+            if let id = try? MyID.parse(text, file: candidate) { return Int(id.rawValue) }
+        }
+        return nil
+    }
+
+    private func text(of path: String) throws(StorageError) -> String? {
+        try AtomicFile.read(path, in: fileSystem, sizeMax: 1 << 20).map { FileText.decode($0) }
+    }
+}

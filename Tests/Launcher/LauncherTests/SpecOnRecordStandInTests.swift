@@ -1,0 +1,138 @@
+// A spec that is older than replacements of servers still means the same ensemble.
+
+import Foundation
+import Testing
+
+@testable import Ensembles
+@testable import Specs
+
+/// Four servers with their own ports and directories, as users keep a spec in git.
+private let text = """
+    ensemble: made
+    config: {maxClientCnxns: 80}
+    servers:
+      - {id: 1, ports: {client: 46001, quorum: 46101, election: 46201}, dataDir: /disk/1}
+      - {id: 2, ports: {client: 46002, quorum: 46102, election: 46202}, role: observer}
+      - {id: 3, ports: {client: 46003, quorum: 46103, election: 46203}}
+      - {id: 4, ports: {client: 46004, quorum: 46104, election: 46204}}
+    """
+
+private func parsed(_ text: String) throws -> EnsembleSpec {
+    try #require(SpecParser.parse(text, file: "a.yaml", defaultName: "made").spec)
+}
+
+/// The record of an ensemble, without servers.
+///
+/// Every change of it succeeds.
+private struct Ensemble {
+    var record: EnsembleSpec
+    var former: [ServerSpec] = []
+    /// Whether the places of former servers are known; an earlier release did not store them.
+    var remembers = true
+
+    var desired: DesiredState {
+        DesiredState(
+            record, replacing: record, formerIDs: former.map(\.id), former: remembers ? former : []
+        ) { _ in true }
+    }
+
+    mutating func change(_ edit: (inout DesiredState) throws -> Void) rethrows {
+        var desired = desired
+        try edit(&desired)
+        former += record.servers.filter { old in
+            !desired.spec.servers.contains { $0.id == old.id }
+        }
+        record = desired.spec
+    }
+}
+
+@Test(arguments: [true, false])
+func `a spec means the same ensemble after every server was replaced, some twice`(
+    remembers: Bool
+) throws {
+    let file = try parsed(text)
+    var ensemble = Ensemble(record: file, remembers: remembers)
+    for id in [3, 1, 2, 5, 4] {
+        try ensemble.change { try $0.replace([id]) }
+        #expect(!ensemble.desired.isStale(file), "after \(id) was replaced")
+    }
+    #expect(ensemble.record.servers.map(\.id) == [6, 7, 8, 9])
+    let before = ensemble.record
+    try ensemble.change { try $0.adopt(file) }
+    #expect(ensemble.record == before)
+}
+
+@Test func `an edit of the spec reaches the server that has replaced the old one`() throws {
+    let file = try parsed(text)
+    var ensemble = Ensemble(record: file)
+    try ensemble.change { try $0.replace([3]) }
+    var edited = file
+    edited.servers[2].ports.client = 47003
+    edited.servers[2].config = [ConfigEntry(key: "snapCount", value: "5")]
+    try ensemble.change { try $0.adopt(edited) }
+    let server = try #require(ensemble.record.servers.last)
+    #expect(server.id == 5 && server.ports.client == 47003 && server.config.count == 1)
+    #expect(server.ports.quorum == 46105, "only what was edited is changed")
+    #expect(!ensemble.desired.isStale(edited))
+}
+
+@Test func `after add, remove and scale, the spec brings its servers back`() throws {
+    let file = try parsed(text)
+    var ensemble = Ensemble(record: file)
+    try ensemble.change { try $0.remove([4]) }
+    #expect(ensemble.desired.isStale(file))
+    try ensemble.change { try $0.adopt(file) }
+    #expect(ensemble.record.servers.map(\.id) == [1, 2, 3, 5], "id 4 is not used again")
+    #expect(ensemble.record.servers.last?.ports.client == 46004)
+    #expect(!ensemble.desired.isStale(file))
+    try ensemble.change { try $0.add(1, isObserver: false) }
+    try ensemble.change { try $0.scale(to: 5) }
+    try ensemble.change { try $0.adopt(file) }
+    #expect(ensemble.record.servers.map(\.id) == [1, 2, 3, 5] && !ensemble.desired.isStale(file))
+}
+
+@Test func `an id of a current member always means that member`() throws {
+    var ensemble = Ensemble(record: try parsed("servers: [{id: 1}, {id: 2}, {id: 3}]"))
+    try ensemble.change { try $0.replace([1]) }
+    // The spec also names server 4, which has replaced server 1. So its id 1 means a new server.
+    try ensemble.change { try $0.adopt(parsed("servers: [{id: 1}, {id: 2}, {id: 3}, {id: 4}]")) }
+    #expect(ensemble.record.servers.map(\.id) == [2, 3, 4, 5])
+}
+
+@Test func `the ensemble's folder stores former servers, and a note explains new ids`()
+    throws
+{
+    let home = NSTemporaryDirectory() + "aviary-standin-\(UInt64.random(in: 0 ... .max))"
+    defer { try? FileManager.default.removeItem(atPath: home) }
+    let folder = EnsembleHome(home).folder("made")
+    let spec = try parsed(text)
+    var record = spec
+    record.servers[0].id = 5
+    record.servers[0].ports.client = 46005
+    record.servers[0].dataDir = nil
+    record.servers.sort { $0.id < $1.id }
+    try folder.save(record)
+    try FileManager.default.createDirectory(
+        atPath: folder.path + "/removed/1-100000007", withIntermediateDirectories: true)
+    try folder.rememberFormer(spec.servers[0])
+    #expect(folder.formerServers.map(\.dataDir) == ["/disk/1"])
+    #expect(
+        folder.meaning(of: spec).servers.map(\.ports.client) == record.servers.map(\.ports.client))
+    let file = home + "/made.yaml"
+    try text.write(toFile: file, atomically: true, encoding: .utf8)
+    try folder.rememberSpecFile(file)
+    #expect(folder.staleSpecFile == nil)
+    #expect(
+        folder.specStanding?.note(ensemble: "made")
+            == "In \(file), server 1 is now server 5: an id is never used twice. The file needs no edit."
+    )
+    // `up` starts the existing servers, and leaves changes of the members to `apply`.
+    let found = Resumption.Found(isAnyRunning: false, hasMembers: true, hasData: { _ in true })
+    let same = try Resumption(spec, record, in: folder) { _ in found }
+    #expect(same.spec == record && same.left == [])
+    let less = try Resumption(parsed("servers: [{id: 1}, {id: 3}, {id: 4}]"), record, in: folder) {
+        _ in found
+    }
+    #expect(less.spec.servers.map(\.id) == [2, 3, 4, 5])
+    #expect(less.left.map(\.text) == ["server 2 leaves"])
+}
