@@ -1,33 +1,36 @@
-/// The error of an operation on an ensemble: what happened, and what to type next.
+/// An error for the user: a code, and a message that says what happened and what to type next.
 package struct LauncherError: Error, CustomStringConvertible, Sendable {
     /// The kind of failure, which determines the exit code.
-    package enum Kind: Sendable {
+    package enum Code: Sendable {
         /// The operation was tried, and failed.
         case failed
-        /// The command names something that does not exist.
+        /// The command names something that does not exist, or its options contradict each other.
         case misused
-        /// The spec or a file of the ensemble is wrong.
+        /// The spec or another file is wrong.
         case wrong
         /// There is no such ensemble, or it has no quorum.
         case unreachable
+        /// A signal has ended the operation; the same command continues it.
+        case interrupted
     }
 
-    /// The kind of failure.
-    package let kind: Kind
-    /// The text for people.
-    package let description: String
+    package let code: Code
+    package let message: Message
 
-    /// Returns the same error with another sentence, which begins with the period of the previous
-    /// one.
-    package func adding(_ text: String) -> LauncherError {
-        let isEnded = !text.isEmpty && description.hasSuffix(".")
-        return LauncherError(kind, description + (isEnded ? text.dropFirst() : text[...]))
+    package init(_ code: Code, _ message: Message) {
+        self.code = code
+        self.message = message
     }
-    package init(_ kind: Kind, _ description: String) {
-        self.kind = kind
-        self.description = description
-    }
+
+    package init(_ code: Code, _ text: String) { self.init(code, Message(text)) }
 
     /// Creates an error for an operation that was tried and failed.
-    package init(_ description: String) { self.init(.failed, description) }
+    package init(_ message: Message) { self.init(.failed, message) }
+
+    package init(_ text: String) { self.init(.failed, Message(text)) }
+
+    /// The commands that the message proposes.
+    package var remedies: [Remedy] { message.remedies }
+
+    package var description: String { message.plainText }
 }

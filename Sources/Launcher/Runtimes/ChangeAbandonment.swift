@@ -141,7 +141,7 @@ extension EnsembleSpec {
             servers[place].isObserver = member.role == .observer
             // With ssh, `host` tells the launcher where the files are; it is not the member's
             // address.
-            if runtime != "ssh" { servers[place].host = member.quorum.host.description }
+            if runtime != .ssh { servers[place].host = member.quorum.host.description }
             servers[place].ports.quorum = Int(member.quorum.port)
             servers[place].ports.election = Int(member.election.port)
             if let client = member.client { servers[place].ports.client = Int(client.port) }

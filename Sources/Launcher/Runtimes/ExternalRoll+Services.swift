@@ -54,11 +54,11 @@ extension ExternalRoll {
                 // Another server already belongs to the product, whatever has started it.
                 guard before.contains(id) else { continue }
                 problems.append(
-                    LauncherError(error.kind, "server \(id) at \(place.text): \(error)"))
+                    LauncherError(error.code, "server \(id) at \(place.text): \(error)"))
             }
         }
         if !problems.isEmpty {
-            let isWrong = problems.contains { $0.kind == .wrong }
+            let isWrong = problems.contains { $0.code == .wrong }
             survey.obstacle = LauncherError(
                 isWrong ? .wrong : .failed,
                 problems.map(\.description).joined(separator: "\n") + "\nNothing was changed")
@@ -85,7 +85,7 @@ extension ExternalRoll {
                 try hosts.settle(place, on: host(of: member), by: product)
             } catch {
                 // A server that answers needs nothing more, but its host can.
-                guard error.kind != .wrong else {
+                guard error.code != .wrong else {
                     throw LauncherError(
                         "server \(member.id) at \(place.text): \(error). To go on: \(resume)")
                 }

@@ -15,7 +15,7 @@ struct InterimPorts {
     init(from record: EnsembleSpec, to wanted: EnsembleSpec, isPortFree: (Int) -> Bool) {
         self.wanted = wanted
         // A running container cannot publish another port.
-        guard wanted.runtime != "docker" else { return }
+        guard wanted.runtime != .docker else { return }
         var used = Set((record.servers + wanted.servers).flatMap(\.ports.all))
         for server in wanted.servers {
             var interim = server

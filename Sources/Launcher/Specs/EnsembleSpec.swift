@@ -4,8 +4,8 @@
 package struct EnsembleSpec: Equatable, Sendable {
     /// The name of the ensemble.
     package var name: String
-    /// What starts the servers: `process`, `docker`, `ssh` or `external`.
-    package var runtime: String
+    /// What starts the servers.
+    package var runtime: RuntimeKind
     /// Keys of zoo.cfg for every server, in the order of the file.
     package var config: [ConfigEntry]
     /// The container image (runtime docker).
@@ -22,7 +22,7 @@ package struct EnsembleSpec: Equatable, Sendable {
     package var listen: String?
     /// The first port on each host; nil for ZooKeeper's usual ports.
     package var portBase: Int?
-    package init(name: String, runtime: String, config: [ConfigEntry], servers: [ServerSpec]) {
+    package init(name: String, runtime: RuntimeKind, config: [ConfigEntry], servers: [ServerSpec]) {
         self.name = name
         self.runtime = runtime
         self.config = config
@@ -40,7 +40,7 @@ package struct EnsembleSpec: Equatable, Sendable {
             server.openServices.names = Set(Ports.services.map(\.key))
             return server
         }
-        var spec = EnsembleSpec(name: name, runtime: "process", config: [], servers: servers)
+        var spec = EnsembleSpec(name: name, runtime: .process, config: [], servers: servers)
         spec.portBase = portBase
         return spec
     }

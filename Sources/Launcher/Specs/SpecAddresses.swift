@@ -48,10 +48,10 @@ extension EnsembleSpec {
     /// address.
     package func clientHost(of server: ServerSpec, listeningAt address: String?) -> String {
         if let host = server.clientHost { return host }
-        let host = runtime == "docker" ? "localhost" : server.host
+        let host = runtime == .docker ? "localhost" : server.host
         guard let address, !HostName.isWildcard(address) else { return host }
         // This machine cannot reach a loopback address of another host.
-        let isHere = ["process", "docker"].contains(runtime)
+        let isHere = [.process, .docker].contains(runtime)
         guard isHere || !HostName.isLoopback(address) else { return host }
         return host == "localhost" && address == "127.0.0.1" ? host : address
     }
@@ -65,8 +65,8 @@ extension EnsembleSpec {
 
     /// Whether all servers are on this machine, so that no other machine needs to reach them.
     package var isOfThisMachineAlone: Bool {
-        runtime == "docker"
-            || runtime == "process" && servers.allSatisfy { HostName.isLoopback($0.host) }
+        runtime == .docker
+            || runtime == .process && servers.allSatisfy { HostName.isLoopback($0.host) }
     }
 
     /// Whether every machine of the network can reach the client ports, although the spec does not
@@ -89,7 +89,7 @@ extension EnsembleSpec {
             let isAddress =
                 listen == nil && isOfThisMachineAlone && host.contains { "0"..."9" ~= $0 }
             spec.servers[place].listen =
-                isAddress && runtime == "process" ? host : spec.listen
+                isAddress && runtime == .process ? host : spec.listen
         }
         return spec
     }

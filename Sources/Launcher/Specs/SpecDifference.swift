@@ -30,7 +30,7 @@ package struct SpecDifference: Equatable, Sendable {
     private static func named(
         _ change: SettingChange, _ old: EnsembleSpec, _ new: EnsembleSpec
     ) -> SettingChange {
-        guard change.key == "binary", new.runtime == "docker" else { return change }
+        guard change.key == "binary", new.runtime == .docker else { return change }
         return SettingChange("image", change.old ?? old.image, change.new ?? new.image)
     }
 

@@ -15,7 +15,7 @@ package enum SpecParser {
     package static let portKeys = [
         "client", "quorum", "election", "admin", "secureClient", "metrics",
     ]
-    package static let runtimes = ["process", "docker", "ssh", "external"]
+    package static let runtimes = RuntimeKind.allCases.map(\.rawValue)
     package static let roles = ["participant", "observer"]
 
     /// Returns the problems in the order of the file, and the spec if none of them is an error.
@@ -46,21 +46,21 @@ package enum SpecParser {
                 "an ensemble's name has letters, digits, '.', '_' and '-' only: \(named)",
                 at: fields["ensemble"] ?? root)
         }
-        let runtime = reader.word(fields["runtime"], "runtime", of: runtimes) ?? "process"
+        let runtime = reader.word(fields["runtime"], "runtime", of: runtimes).flatMap(RuntimeKind.init) ?? .process
         let listen = reader.listen(fields["listen"])
         reader.portBase = reader.base(fields["ports"])
         let config = reader.config(fields["config"])
         var servers: [ServerSpec] = []
         if let node = fields["servers"] {
             servers = reader.servers(
-                node, config: config, isOneMachine: runtime == "docker",
-                isForeign: runtime == "external")
+                node, config: config, isOneMachine: runtime == .docker,
+                isForeign: runtime == .external)
         } else if case .mapping = root.content {
             reader.note("servers is missing. Add a line such as: servers: 3", at: root)
         }
         let image = reader.image(fields["docker"], runtime)
         let ssh = reader.ssh(fields["ssh"], runtime)
-        if runtime == "docker" { SpecReader.name(&servers, in: named) }
+        if runtime == .docker { SpecReader.name(&servers, in: named) }
         let sorted = reader.problems.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
         var isMapping = false
         if case .mapping = root.content { isMapping = true }

@@ -6,20 +6,20 @@ extension SpecReader {
     private static let sshKeys = ["user", "port", "identity", "directory", "binary", "options"]
 
     /// Reads the image of the containers.
-    package mutating func image(_ node: YAMLNode?, _ runtime: String) -> String? {
+    package mutating func image(_ node: YAMLNode?, _ runtime: RuntimeKind) -> String? {
         guard let node else { return nil }
         let fields = fields(node, of: "docker", known: ["image"])
-        if runtime != "docker" {
+        if runtime != .docker {
             note("docker has an effect only with runtime: docker", at: node, severity: .warning)
         }
         return word(fields["image"], "image")
     }
 
     /// Reads how to reach the hosts.
-    package mutating func ssh(_ node: YAMLNode?, _ runtime: String) -> SSHSettings? {
+    package mutating func ssh(_ node: YAMLNode?, _ runtime: RuntimeKind) -> SSHSettings? {
         guard let node else { return nil }
         let fields = fields(node, of: "ssh", known: SpecReader.sshKeys)
-        if runtime != "ssh" {
+        if runtime != .ssh {
             note("ssh has an effect only with runtime: ssh", at: node, severity: .warning)
         }
         var settings = SSHSettings()

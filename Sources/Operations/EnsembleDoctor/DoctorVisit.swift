@@ -64,8 +64,8 @@ package struct DoctorVisit {
         facts.specOnRecord = ensemble.folder.staleSpecFile == nil ? ensemble.folder.specFile : nil
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.treeGroups = status.treeGroups()
-        facts.canGrow = ensemble.spec.runtime != "ssh"
-        if ensemble.spec.runtime == "process" { facts.openFilesMax = MachineProbe.openFilesMax }
+        facts.canGrow = ensemble.spec.runtime != .ssh
+        if ensemble.spec.runtime == .process { facts.openFilesMax = MachineProbe.openFilesMax }
         if ensemble.folder.operatorCredential != nil {
             let file = ensemble.folder.path + "/operator"
             facts.credentialFile = file

@@ -30,11 +30,11 @@ package struct SpecVisit {
 
     /// Collects the present facts.
     package mutating func facts() async throws -> DoctorFacts {
-        let obstacles = spec.runtime == "external" ? [] : prepare()
+        let obstacles = spec.runtime == .external ? [] : prepare()
         var facts = DoctorFacts(
             ensemble: spec.name, wanted: try spec.membership(), servers: [])
         facts.specFile = file
-        if spec.runtime == "external" {
+        if spec.runtime == .external {
             facts.isExternal = true
             lookAtRunning(&facts)
             for place in facts.servers.indices where facts.servers[place].mode != nil {
@@ -43,7 +43,7 @@ package struct SpecVisit {
             }
         } else {
             facts.isPlanned = true
-            if spec.runtime == "process" { facts.openFilesMax = MachineProbe.openFilesMax }
+            if spec.runtime == .process { facts.openFilesMax = MachineProbe.openFilesMax }
             facts.identity = home.folder(spec.name).identity
             facts.servers = folders.map { lookAhead($0) }
             rehearse(&facts)
@@ -75,7 +75,7 @@ package struct SpecVisit {
                     }
                     spec.servers[place].ports = server.ports(after: old.ports) { $1 }
                     for port in spec.servers[place].ports.all where !old.ports.all.contains(port) {
-                        guard spec.runtime == "process", MachineProbe.isTaken(port) else {
+                        guard spec.runtime == .process, MachineProbe.isTaken(port) else {
                             continue
                         }
                         obstacles.append(
@@ -108,12 +108,12 @@ package struct SpecVisit {
         facts.settings = parsed.configuration
         facts.problems = parsed.problems
         // Another host would first need the program.
-        facts.isRunning = spec.runtime != "ssh" && ServerProcess(folder).pid != nil
+        facts.isRunning = spec.runtime != .ssh && ServerProcess(folder).pid != nil
         facts.data = DirectoryFacts(folder.dataDirectory)
         facts.logs = folder.server.dataLogDir.map { DirectoryFacts($0) } ?? facts.data
         // In containers and on other hosts, names, ports and disks differ from those of this
         // machine.
-        guard spec.runtime == "process" else { return facts }
+        guard spec.runtime == .process else { return facts }
         facts.addresses = FourLetterClient.names(of: folder.server.host)
         facts.data = MachineProbe.inspect(folder.dataDirectory, isToBeMade: true)
         facts.logs =
@@ -134,7 +134,7 @@ package struct SpecVisit {
     ///
     /// Servers with the same settings read the same files, so one of them tries for all.
     private func rehearse(_ facts: inout DoctorFacts) {
-        guard spec.runtime == "process", let binary else { return }
+        guard spec.runtime == .process, let binary else { return }
         var tried: [[ConfigEntry]] = []
         for (place, folder) in folders.enumerated() where !facts.servers[place].isRunning {
             let settings = spec.config + folder.server.config
@@ -149,7 +149,7 @@ package struct SpecVisit {
     /// Returns the reason why `up` cannot start the servers of a spec here; nil if their hosts are
     /// this machine.
     package static func problemOfHosts(_ spec: EnsembleSpec) -> String? {
-        guard spec.runtime == "process" else { return nil }
+        guard spec.runtime == .process else { return nil }
         let others = spec.servers.filter { !MachineProbe.isHere($0.host) }
         guard !others.isEmpty else { return nil }
         return problem(ofHosts: others.map(\.host), ids: others.map(\.id))

@@ -58,7 +58,7 @@ struct ConfigurationImport {
         for place in servers.indices { complete(&servers[place], common: common) }
         noteUnknown(servers)
         let spec = EnsembleSpec(
-            name: name, runtime: "external", config: common, servers: servers)
+            name: name, runtime: .external, config: common, servers: servers)
         return EnsembleImport(spec: spec, notes: notes)
     }
 
@@ -75,7 +75,7 @@ struct ConfigurationImport {
             "\(file.path) belongs to a standalone server. To continue with its data: stop the "
                 + "server, then aviary up SPEC. To have three servers after that: aviary scale 3")
         var spec = EnsembleSpec(
-            name: name, runtime: "process", config: entries(of: file), servers: [server])
+            name: name, runtime: .process, config: entries(of: file), servers: [server])
         // The clients can be on any machine.
         if file.configuration.clientPortAddress == nil { spec.listen = "0.0.0.0" }
         return EnsembleImport(spec: spec, notes: notes)

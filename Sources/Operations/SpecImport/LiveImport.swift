@@ -76,7 +76,7 @@ extension EnsembleImport {
                         : "no named address is that server's. Name ")
                     + "the client ports of all servers: HOST:PORT,HOST:PORT")
         }
-        let spec = EnsembleSpec(name: name, runtime: "external", config: [], servers: servers)
+        let spec = EnsembleSpec(name: name, runtime: .external, config: [], servers: servers)
         var result = try EnsembleImport(spec: spec).checked()
         if found.count == 1, found[0].isDoubtful, membership.members.count > 1 {
             result.notes.append(

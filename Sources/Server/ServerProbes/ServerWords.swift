@@ -83,17 +83,6 @@ package struct ServerFigures {
     package var syncedObservers: Int? { count("zk_synced_observers") }
 }
 
-extension Zxid {
-    /// Returns how many transactions of the leader's epoch are missing.
-    ///
-    /// The server may have been asked later than the leader, and may have applied more; then the
-    /// result is 0.
-    package func lag(behind leader: Zxid) -> Int {
-        guard epoch == leader.epoch else { return self > leader ? 0 : Int(leader.counter) }
-        return max(0, Int(leader.counter) - Int(counter))
-    }
-}
-
 extension Int {
     /// Adds a number that a server reports to a sum; if the result is too large, returns the
     /// largest integer.

@@ -19,7 +19,7 @@ func `advice about a file fits what is wrong`(
     code: StorageError.Code, message: String, advice: String
 ) {
     let error = StorageError(code, message, path: "/nosuch")
-    #expect(Complaint(error)?.description == "/nosuch \(message)\(advice)")
+    #expect(LauncherError(forUser: error)?.description == "/nosuch \(message)\(advice)")
 }
 
 @Test(arguments: [

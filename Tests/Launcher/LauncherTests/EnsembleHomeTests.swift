@@ -38,7 +38,7 @@ private func withHome(_ names: [String], _ body: (EnsembleHome) throws -> Void) 
     try withHome([]) { home throws in
         let error = #expect(throws: LauncherError.self) { try home.find(nil) }
         #expect(error?.description.contains("aviary up") == true)
-        #expect(error?.kind == .unreachable)
+        #expect(error?.code == .unreachable)
     }
     try withHome(["orders", "users"]) { home throws in
         let several = #expect(throws: LauncherError.self) { try home.find(nil) }

@@ -102,7 +102,7 @@ private func parse(_ text: String) -> (spec: EnsembleSpec?, problems: [SpecProbl
     #expect(spec.ssh?.options == ["A=b c", "D=e"])
     let kept = EnsembleRecord.spec(EnsembleRecord.text(of: spec), name: "orders")
     #expect(kept.ssh == spec.ssh)
-    #expect(kept.runtime == "ssh")
+    #expect(kept.runtime == .ssh)
     #expect(
         HostConnection.ssh("a", try #require(kept.ssh)).suffix(18)
             == [

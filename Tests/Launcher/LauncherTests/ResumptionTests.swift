@@ -153,7 +153,7 @@ private func found(
 
 private func hosts(_ directory: String, user: String? = nil, port: Int? = nil) -> EnsembleSpec {
     var spec = EnsembleSpec.local(name: "made", count: 3)
-    spec.runtime = "ssh"
+    spec.runtime = .ssh
     spec.ssh = SSHSettings()
     spec.ssh?.directory = directory
     spec.ssh?.user = user

@@ -82,7 +82,7 @@ private var lived: EnsembleSpec {
     #expect(wanted.spec.servers.map(\.id) == [1, 2, 7] && wanted.standIns == [3: 7])
     // This plan is older, and has the old id for a new server.
     let error = #expect(throws: LauncherError.self) { try desired(two, former: [3]).check(file) }
-    #expect(error?.kind == .wrong && error?.description.contains("id 3") == true)
+    #expect(error?.code == .wrong && error?.description.contains("id 3") == true)
     // The user has deleted the files.
     var free = desired(three)
     try free.adopt(file)

@@ -69,7 +69,7 @@ func `while all servers are replaced, a voter is at a former address, and no vot
     desired.isRunning = { $0.id != 1 }
     let notes = try desired.replace([1])
     #expect(notes.count == 1 && notes[0].contains("2184, not 2181"), "\(notes)")
-    spec.runtime = "docker"
+    spec.runtime = .docker
     desired = DesiredState(spec, replacing: spec, formerIDs: []) { _ in true }
     #expect(try desired.replace([2]).first?.contains("container") == true)
 }

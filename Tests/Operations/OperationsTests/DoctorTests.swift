@@ -369,7 +369,7 @@ func `names that this machine cannot know are no finding before the start`(
     }
     #expect(try await codes() == [])
     // If the same servers were processes of this machine, their names would not resolve.
-    spec.runtime = "process"
+    spec.runtime = .process
     #expect(try await codes().contains("name-unknown"))
     #expect(ContainerSite.shared.addresses(of: "orders-1") == [])
     #expect(LocalSite.shared.addresses(of: "orders-1.nosuch.invalid") == nil)

@@ -63,7 +63,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(read?.servers.map(\.isObserver) == [false, false, true])
     #expect(read?.servers.map(\.dataDir) == Array(repeating: "/nowhere/zookeeper", count: 3))
     #expect(read?.config == [ConfigEntry(key: "tickTime", value: "3000")])
-    #expect(read?.runtime == "external")
+    #expect(read?.runtime == .external)
 }
 
 @Test func `one server's file does not describe other servers on the same host`() throws {
@@ -135,7 +135,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     let folder = try Folder()
     try folder.write("zoo.cfg", "dataDir=/data\nclientPort=2199\n")
     let found = try folder.run(["zoo.cfg"])
-    #expect(found.spec.runtime == "process")
+    #expect(found.spec.runtime == .process)
     #expect(found.spec.servers.map(\.ports.client) == [2199])
     #expect(found.spec.servers.map(\.dataDir) == ["/data"])
     #expect(found.notes.contains { $0.contains("aviary up") })
@@ -161,7 +161,7 @@ private func complaint(_ body: () throws -> Void) -> String {
 
 @Test func `text that YAML could misread is quoted, and JSON is also a spec`() throws {
     var spec = EnsembleSpec.local(name: "odd", count: 1)
-    spec.runtime = "external"
+    spec.runtime = .external
     spec.servers[0].ports.admin = 8080
     spec.servers[0].arePortsChosen = true
     spec.config = [

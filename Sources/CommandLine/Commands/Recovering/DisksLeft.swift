@@ -53,11 +53,11 @@ struct DisksLeft {
         let parent = folder.hasSuffix("/version-2") ? String(folder.dropLast(10)) : folder
         let owner = try DataIdentity.read(in: parent, of: place.fileSystem)
         if let other = owner?.ensemble, !ensembles.isEmpty, !ensembles.contains(other) {
-            throw Complaint("\(path) belongs to another ensemble, \(other)", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path) belongs to another ensemble, \(other)")
         }
         let epochs = EpochFiles(beside: folder, in: place.fileSystem)
         guard try add(place, epochs, of: nil, named: path) else {
-            throw Complaint("there is no data in \(path)", .inputIsWrong)
+            throw LauncherError(.wrong, "there is no data in \(path)")
         }
         let copy = remains[remains.count - 1]
         for (other, source) in zip(remains, sources).dropLast() {
@@ -65,9 +65,10 @@ struct DisksLeft {
             let (entry, newer) = isOlder ? (copy.entry, source.place) : (other.entry, place)
             guard let entry, let found = DisksLeft.entry(entry.zxid, in: newer), found != entry
             else { continue }
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "\(path) belongs to another ensemble: its transaction \(entry.zxid) is not that of "
-                    + source.name, .inputIsWrong)
+                    + source.name)
         }
     }
 
@@ -75,7 +76,7 @@ struct DisksLeft {
     mutating func tryToAdd(backup path: String, of ensembles: [String]) {
         var disks = self
         do { try disks.add(copy: path, of: ensembles) } catch {
-            let reason = Complaint(error)?.description ?? String(describing: error)
+            let reason = LauncherError(describing: error)
             return Program.note("The backup in \(path) is left out: \(reason)")
         }
         self = disks

@@ -14,9 +14,10 @@ struct ExternalRecovery {
     /// Decides what the disks of these servers allow.
     init(_ servers: NamedServers, without lost: Set<ServerID>, command: String) throws {
         guard servers.members != nil else {
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "the data does not say which servers are members. Name the zoo.cfg of a server "
-                    + "instead of its directory", .inputIsWrong)
+                    + "instead of its directory")
         }
         self.servers = servers
         let (isServing, answering) = servers.ask()
@@ -45,7 +46,7 @@ struct ExternalRecovery {
         let best = servers.disks.remains[bill.source]
         let source = servers.disks.sources[bill.source]
         guard let snapshot = best.snapshot else {
-            throw Complaint("\(source.name) has no snapshot")
+            throw LauncherError("\(source.name) has no snapshot")
         }
         let now = Int64(MachineProbe.time * 1000)
         let restored = RestoredEpochs(in: home, at: now)

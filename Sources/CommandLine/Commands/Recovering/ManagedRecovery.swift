@@ -180,7 +180,7 @@ struct ManagedRecovery {
         }
         guard first.bill.isEmpty || request.isLossAccepted else {
             show(first.text)
-            throw Complaint(
+            throw LauncherError(
                 "nothing was changed. To continue without these writes: \(request.command)"
                     + RecoverCommand.option(lost: request.lost) + " --accept-loss")
         }
@@ -191,7 +191,7 @@ struct ManagedRecovery {
             // A majority may have come back, and written something.
             let last = running.isEmpty ? first : try look()
             guard last.bill.last == first.bill.last, last.bill.isEmpty == first.bill.isEmpty else {
-                throw Complaint("the data has changed at this moment. Type the same again")
+                throw LauncherError("the data has changed at this moment. Type the same again")
             }
             let text = last.text
             show(text)
@@ -208,7 +208,7 @@ struct ManagedRecovery {
     /// Undoes an interrupted recovery, after a majority of the former servers has come back.
     ///
     /// `replaced` have the new history. Returns what the user should do next.
-    private func undo(on replaced: [ServerID]) throws -> Complaint {
+    private func undo(on replaced: [ServerID]) throws -> LauncherError {
         for files in found.servers {
             let id = ServerID(Int64(files.server.id))
             guard files.site.problem == nil else {
@@ -228,7 +228,7 @@ struct ManagedRecovery {
         try UnusedSuccessors(folder: folder, last: note?.attempt.bill.last ?? .zero)
             .end(with: found.spec)
         try folder.forgetNextIdentity()
-        return Complaint(
+        return LauncherError(
             "servers that were lost are back, and a majority has every acknowledged write. The "
                 + "interrupted recovery was undone. Start the servers: aviary up --ensemble "
                 + folder.name)
@@ -240,7 +240,7 @@ struct ManagedRecovery {
         let (bill, source) = (finding.bill, finding.disks.sources[finding.bill.source])
         let best = finding.disks.remains[bill.source]
         guard let snapshot = best.snapshot else {
-            throw Complaint("\(source.name) has no snapshot")
+            throw LauncherError("\(source.name) has no snapshot")
         }
         let now = Int64(MachineProbe.time * 1000)
         let restored = RestoredEpochs(in: request.home, at: now)
@@ -305,9 +305,9 @@ struct ManagedRecovery {
             let started = try next.start()
             return (next, started)
         } catch {
-            throw Complaint(
+            throw LauncherError(
                 "all servers have their data again, but they do not start: "
-                    + "\(Complaint(error)?.description ?? String(describing: error)). When that is "
+                    + "\(LauncherError(describing: error)). When that is "
                     + "solved, do not recover again. Type: aviary up --ensemble \(folder.name)")
         }
     }

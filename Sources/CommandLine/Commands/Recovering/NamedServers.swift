@@ -25,18 +25,18 @@ struct NamedServers {
             return try add(DataDirectories(data: place), in: fileSystem, path)
         }
         guard let text = try NamedServers.text(of: place, in: fileSystem) else {
-            throw Complaint("\(path): there is no such file", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path): there is no such file")
         }
         let configuration = ServerConfiguration.parse(text, file: path).configuration
         guard !configuration.dataDirectory.isEmpty else {
-            throw Complaint("\(path) names no dataDir", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path) names no dataDir")
         }
         var members = configuration.membership
         if let dynamic = configuration.dynamicConfigFile,
             let lines = try NamedServers.text(of: Program.absolute(dynamic), in: fileSystem)
         {
             do { members = try DynamicFile.parse(lines, file: dynamic) } catch {
-                throw Complaint("\(error)", .inputIsWrong)
+                throw LauncherError(.wrong, "\(error)")
             }
         }
         if !members.members.isEmpty { inForce.append(members) }
@@ -55,16 +55,17 @@ struct NamedServers {
         guard let text = try NamedServers.text(of: file, in: fileSystem),
             let id = try? MyID.parse(text, file: file)
         else {
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "\(path) does not say which server it belongs to. Write the id of the server into "
-                    + "\(file), or name its zoo.cfg", .inputIsWrong)
+                    + "\(file), or name its zoo.cfg")
         }
         guard !disks.remains.contains(where: { $0.server == id }) else {
-            throw Complaint("--data names two directories of server \(id)", .inputIsWrong)
+            throw LauncherError(.wrong, "--data names two directories of server \(id)")
         }
         disks.add(id, directories, in: fileSystem)
         if let problem = disks.problems[id] {
-            throw Complaint("\(path) cannot be used: \(problem)", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path) cannot be used: \(problem)")
         }
     }
 

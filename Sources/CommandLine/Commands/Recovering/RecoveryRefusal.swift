@@ -11,40 +11,41 @@ struct RecoveryRefusal {
     /// Whether the launcher has started the servers.
     let isManaged: Bool
 
-    func complaint(_ refusal: LostMajority.Refusal) -> Complaint {
+    func complaint(_ refusal: LostMajority.Refusal) -> LauncherError {
         switch refusal {
         case .serves:
-            return Complaint(
+            return LauncherError(
                 "the ensemble serves clients, so it has a majority, and nothing has to be recovered"
                     + (isManaged
                         ? ". To put a new server in the place of a lost one: aviary replace ID"
                         : ""))
         case .nothingLeft:
-            return Complaint(
+            return LauncherError(
                 "no server has data that can be read\(reasons(Array(problems.keys))). If there is a "
                     + "backup, or a copy of a data directory, add: --also PATH")
         case .startable(let servers):
-            return Complaint(
+            return LauncherError(
                 "the disks of a majority are there, and have every acknowledged write. Start "
                     + (isManaged
                         ? "the servers: aviary start \(text(servers, " "))"
                         : "servers \(text(servers)), and do not recover"))
         case .returned:
-            return Complaint(
+            return LauncherError(
                 "servers that were lost are back, and a majority has every acknowledged write. To undo "
                     + "the interrupted recovery, type: \(command)")
         case .unknown(let servers):
-            return Complaint("--lost: \(named(servers)) no member of the ensemble", .misused)
+            return LauncherError(.misused, "--lost: \(named(servers)) no member of the ensemble")
         case .alive(let servers):
-            return Complaint(
+            return LauncherError(
+.misused,
                 "--lost: \(named(servers)) not lost: something answers at the client port. Start the "
-                    + "ensemble with the disks that are there", .misused)
+                    + "ensemble with the disks that are there")
         case .readable(let servers):
-            return Complaint(
-                "--lost: \(named(servers)) not lost, because the data can be read. Leave it out",
-                .misused)
+            return LauncherError(
+.misused,
+                "--lost: \(named(servers)) not lost, because the data can be read. Leave it out")
         case .missing(let servers):
-            return Complaint(
+            return LauncherError(
                 "the data of these servers cannot be read\(reasons(servers)).\nIf a disk is "
                     + "still there, mount it, and start its server. If they are permanently lost, this "
                     + "shows what would be missing: \(command) --lost \(text(servers, ",")) --plan")

@@ -45,9 +45,9 @@ struct FaultDriver {
         isLoud: Bool
     ) throws {
         guard let countMax = ensemble.status().quorum.mayFail, countMax > 0 else {
-            throw Complaint(
-                "--chaos needs at least three voting servers: a majority of them always works",
-                .misused)
+            throw LauncherError(
+.misused,
+                "--chaos needs at least three voting servers: a majority of them always works")
         }
         plan = FaultPlan(
             seed: seed, servers: ensemble.servers.map(\.server.id), countMax: countMax,

@@ -58,7 +58,7 @@ final class GuardedGroup: Sendable {
         GuardedGroup.prepare()
         leftovers = endsAll ? Leftovers() : nil
         guard let pair = Platform.socketPair() else {
-            throw Complaint("no socket can be created: \(Platform.text(of: errno))")
+            throw LauncherError("no socket can be created: \(Platform.text(of: errno))")
         }
         socket = pair[0]
         other = Mutex(pair[1])

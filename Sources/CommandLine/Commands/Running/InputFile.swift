@@ -20,7 +20,7 @@ struct InputFile: ~Copyable {
         var template = Array("\(folder)/aviary-input-\(letters)".utf8CString)
         descriptor = unsafe mkstemp(&template)
         guard descriptor >= 0 else {
-            throw Complaint(
+            throw LauncherError(
                 "no file can be created in \(folder): \(Platform.text(of: errno)). Set TMPDIR to a "
                     + "folder where you may write")
         }
@@ -30,7 +30,7 @@ struct InputFile: ~Copyable {
             let rest = Array(bytes[place...])
             let count = unsafe pwrite(descriptor, rest, rest.count, off_t(place))
             guard count >= 0 || errno == EINTR else {
-                throw Complaint("cannot write to \(folder): \(Platform.text(of: errno))")
+                throw LauncherError("cannot write to \(folder): \(Platform.text(of: errno))")
             }
             place += max(0, count)
         }

@@ -53,7 +53,7 @@ struct BackupSource: ParsableArguments {
             let existing = ExistingServers(
                 sources: [server], credential: credential, areAddresses: true)
             if let alone = try existing.standalone() {
-                throw Complaint(
+                throw LauncherError(
                     "the server at \(alone.text) is standalone, and no observer can follow it. Copy "
                         + "its data directory instead: cp -a")
             }
@@ -74,7 +74,7 @@ struct BackupSource: ParsableArguments {
         spec.config = found.folder.given(of: spec) + spec.config
         var ensemble = try BackupSource.ensemble(spec, name)
         ensemble.formerIdentities = found.folder.formerIdentities
-        if spec.runtime == "docker", let server = found.servers.first {
+        if spec.runtime == .docker, let server = found.servers.first {
             try ensemble.run(beside: server)
         }
         return ensemble
@@ -90,7 +90,7 @@ struct BackupSource: ParsableArguments {
         var options = ensemble
         if let spec {
             let read = try SpecFile.read(spec)
-            if read.runtime == "external" { return .external(read) }
+            if read.runtime == .external { return .external(read) }
             options.name = read.name
         }
         return .managed(try options.find())
@@ -135,7 +135,7 @@ struct BackupSource: ParsableArguments {
 
     static func text(_ path: String) throws -> String {
         guard let bytes = try AtomicFile.read(path, in: POSIXFileSystem()) else {
-            throw Complaint("\(path): there is no such file", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path): there is no such file")
         }
         return FileText.decode(bytes)
     }
@@ -147,12 +147,13 @@ struct BackupSource: ParsableArguments {
             let content = try text(file)
             do throws(ConfigurationProblem) {
                 members = try DynamicFile.parse(content, file: file)
-            } catch { throw Complaint(String(describing: error), .inputIsWrong) }
+            } catch { throw LauncherError(.wrong, String(describing: error)) }
         }
         guard !members.members.isEmpty else {
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "\(path) belongs to a server that stands alone, and no observer can follow it. Copy "
-                    + "its data directory instead: cp -a", .inputIsWrong)
+                    + "its data directory instead: cp -a")
         }
         // A server may know itself by a wildcard. Its file is on its own host.
         for place in members.members.indices where members.members[place].quorum.isWildcard {

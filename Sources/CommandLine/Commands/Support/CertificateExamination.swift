@@ -21,7 +21,7 @@ extension DoctorFacts {
 
     /// Adds the warnings about the certificates of a spec whose servers run on this machine.
     mutating func readCertificates(of spec: EnsembleSpec) {
-        guard spec.runtime == "process" else { return }
+        guard spec.runtime == .process else { return }
         for place in servers.indices { readCertificates(at: place, in: POSIXFileSystem()) }
     }
 
@@ -37,7 +37,7 @@ extension ChangeOptions {
     ///
     /// Refuses the change if one between the servers has expired: a restarted server could not join.
     func checkCertificates(of source: DesiredStateSource) throws {
-        guard source.wanted.runtime == "process" else { return }
+        guard source.wanted.runtime == .process else { return }
         var texts: [String] = []
         var hasExpired = false
         let path = ensemble.place.home.folder(source.name).path
@@ -52,7 +52,7 @@ extension ChangeOptions {
         }
         for text in texts { Program.note("warning: \(text)") }
         guard hasExpired, !acceptOutage else { return }
-        throw Complaint(
+        throw LauncherError(
             "nothing was changed: a server that starts with an expired certificate cannot join the "
                 + "others. Renew the file and type the command again, or add --accept-outage")
     }

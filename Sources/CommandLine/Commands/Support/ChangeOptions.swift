@@ -56,8 +56,9 @@ struct ChangeOptions: ParsableArguments {
         let found = try ensemble.find()
         guard found.isStopped else { return found.folder }
         let name = found.folder.name
-        throw Complaint(
-            "\(name) is stopped. Start it: aviary up --ensemble \(name)", .unreachable)
+        throw LauncherError(
+.unreachable,
+            "\(name) is stopped. Start it: aviary up --ensemble \(name)")
     }
 
     /// Refuses --credential for an ensemble that aviary started.
@@ -69,9 +70,10 @@ struct ChangeOptions: ParsableArguments {
 
     static func refuse(_ credential: String?, for folder: EnsembleFolder) throws {
         guard credential != nil else { return }
-        throw Complaint(
+        throw LauncherError(
+.misused,
             "aviary started \(folder.name) and keeps its credential in \(folder.path)/operator: "
-                + "leave out --credential", .misused)
+                + "leave out --credential")
     }
 
     /// Edits the desired state of an ensemble of this machine, and carries out the change.
@@ -138,11 +140,11 @@ struct ChangeOptions: ParsableArguments {
             progress.finish()
             let text = done(report)
             show(report, name, report.failure == nil ? text : report.probe.summary, fields(report))
-            if let failure = report.failure { throw Complaint(failure) }
+            if let failure = report.failure { throw LauncherError(failure) }
         } catch let interrupted as ChangeInterrupted {
             progress.finish()
             Program.note(interrupted.probe.summary)
-            throw Complaint(text(), .interrupted)
+            throw LauncherError(.interrupted, text())
         } catch {
             progress.finish()
             throw error

@@ -37,10 +37,10 @@ struct ClientOptions: ParsableArguments {
     func addresses() throws -> ConnectString {
         if let server {
             guard ensemble.name == nil else {
-                throw Complaint("name the servers or an ensemble, not both", .misused)
+                throw LauncherError(.misused, "name the servers or an ensemble, not both")
             }
             do { return try ConnectString(server) } catch {
-                throw Complaint(error.message, .misused)
+                throw LauncherError(.misused, error.message)
             }
         }
         let home = ensemble.place.home
@@ -51,9 +51,9 @@ struct ClientOptions: ParsableArguments {
         CommandHints.concern(folder.name, in: home)
         let running = try folder.runningAddresses()
         guard !running.isEmpty else {
-            throw Complaint(
-                "\(folder.name) is stopped. Start it: 'aviary up --ensemble \(folder.name)'",
-                .unreachable)
+            throw LauncherError(
+.unreachable,
+                "\(folder.name) is stopped. Start it: 'aviary up --ensemble \(folder.name)'")
         }
         let places = try settings().tls == nil ? running : folder.secured(running)
         return try ConnectString(places.joined(separator: ","))
@@ -64,7 +64,7 @@ struct ClientOptions: ParsableArguments {
         do throws(ZooKeeperError) {
             return try Shell.clientOptions(file: clientConfiguration, warn: warn)
         } catch {
-            throw Complaint(error.message, .misused)
+            throw LauncherError(.misused, error.message)
         }
     }
 
@@ -87,7 +87,7 @@ struct ClientOptions: ParsableArguments {
         do throws(ZooKeeperError) {
             client = try ZooKeeperClient(addresses, options: settings, onEvent: onEvent)
         } catch {
-            throw Complaint(error.message, .misused)
+            throw LauncherError(.misused, error.message)
         }
         let attempt = Task { () -> ZooKeeperError? in
             do throws(ZooKeeperError) {
@@ -118,7 +118,7 @@ struct ClientOptions: ParsableArguments {
     /// All requests would fail, and their errors name other znodes.
     static func missingChroot(
         of addresses: ConnectString, _ client: ZooKeeperClient
-    ) async -> Complaint? {
+    ) async -> LauncherError? {
         guard addresses.chroot != .none else { return nil }
         do throws(ZooKeeperError) {
             // A server that lags behind may not know the znode yet.
@@ -129,28 +129,29 @@ struct ClientOptions: ParsableArguments {
             // The check only improves a message. The verb deals with errors of its own requests.
             return nil
         }
-        return Complaint(addresses.missingChrootText)
+        return LauncherError(addresses.missingChrootText)
     }
 
     /// Returns what a failed request means for the user.
-    static func complaint(_ error: ZooKeeperError, _ addresses: ConnectString) -> Complaint {
+    static func complaint(_ error: ZooKeeperError, _ addresses: ConnectString) -> LauncherError {
         let path = error.path.map { " \($0)" } ?? ""
         switch error.code {
         case .cancelled: return LeasedCommand.interruption
         case .connectionLoss:
             let cause = error.cause.map { " (\($0))" } ?? ""
-            return Complaint(
+            return LauncherError(
+.unreachable,
                 "no server answers at \(addresses)\(cause), or the ensemble has no majority. "
                     + "'aviary status' shows the ensembles of this machine, and -server HOST:PORT "
-                    + "names others", .unreachable)
+                    + "names others")
         case .noAuth:
-            return Complaint(
+            return LauncherError(
                 "the ACL of\(path) does not allow this. Name a user who may: --credential FILE")
         case .authFailed:
-            return Complaint("the servers refuse the user of --credential, or the login")
-        case .noNode: return Complaint("there is no znode\(path)")
-        case .quotaExceeded: return Complaint("the quota of\(path) is exceeded")
-        default: return Complaint(error.description)
+            return LauncherError("the servers refuse the user of --credential, or the login")
+        case .noNode: return LauncherError("there is no znode\(path)")
+        case .quotaExceeded: return LauncherError("the quota of\(path) is exceeded")
+        default: return LauncherError(error.description)
         }
     }
 

@@ -95,10 +95,10 @@ struct ConsolePlace {
         host = folder.clientHost
         self.port = port
         scheme = settings.admin.needsTLS ? "https" : "http"
-        isOnOtherHost = folder.spec.runtime == "ssh"
+        isOnOtherHost = folder.spec.runtime == .ssh
         switch folder.spec.runtime {
-        case "docker": isDirect = false
-        case "ssh": isDirect = settings.console.audience == .all || MachineProbe.isHere(host)
+        case .docker: isDirect = false
+        case .ssh: isDirect = settings.console.audience == .all || MachineProbe.isHere(host)
         default: isDirect = true
         }
     }

@@ -22,7 +22,7 @@ enum ConsoleRelay {
         to port: Int, of server: Int, _ folder: EnsembleFolder, isOnlyForFindings: Bool = false
     ) throws -> Int {
         var ends: [CInt] = [-1, -1]
-        guard unsafe pipe(&ends) == 0 else { throw Complaint("pipe: \(Platform.text(of: errno))") }
+        guard unsafe pipe(&ends) == 0 else { throw LauncherError("pipe: \(Platform.text(of: errno))") }
         _ = fcntl(ends[0], F_SETFD, FD_CLOEXEC)
         let home = folder.path.dropLast(folder.name.count + 1)
         var words = [
@@ -35,14 +35,14 @@ enum ConsoleRelay {
         _ = Platform.close(ends[1])
         defer { _ = Platform.close(ends[0]) }
         guard failure == 0 else {
-            throw Complaint("\(Program.path): \(Platform.text(of: failure))")
+            throw LauncherError("\(Program.path): \(Platform.text(of: failure))")
         }
         let answer = firstLine(ends[0])
         guard let port = Int(answer) else {
             let reason = answer.hasPrefix("aviary: ") ? String(answer.dropFirst(8)) : answer
-            throw Complaint(
-                reason.isEmpty ? "the console cannot be reached within \(Int(patience)) s" : reason,
-                .unreachable)
+            throw LauncherError(
+.unreachable,
+                reason.isEmpty ? "the console cannot be reached within \(Int(patience)) s" : reason)
         }
         return port
     }

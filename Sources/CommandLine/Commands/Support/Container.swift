@@ -51,7 +51,7 @@ enum Container {
         do throws(ContainerProblems) {
             return try ContainerPlanner.plan(situation, verbs: verbs)
         } catch {
-            throw Complaint(error.messages.joined(separator: "\naviary: "), .inputIsWrong)
+            throw LauncherError(.wrong, error.messages.joined(separator: "\naviary: "))
         }
     }
 
@@ -161,10 +161,11 @@ enum Container {
     /// machine.
     private static func checkPlace(_ variables: [String: String]) throws {
         guard !isContainer, variables["ZOO_DATA_DIR"] == nil else { return }
-        throw Complaint(
+        throw LauncherError(
+.misused,
             "this is not a container, and 'aviary entrypoint' would create /data, /datalog and "
                 + "/conf here. 'aviary up' starts an ensemble on this machine. To store the data "
-                + "elsewhere, set ZOO_DATA_DIR", .misused)
+                + "elsewhere, set ZOO_DATA_DIR")
     }
 
     /// Creates the directories and files of a plan.
@@ -185,7 +186,7 @@ enum Container {
             guard error.code == .permission else { throw error }
             let folder = plan.directories.first { (error.path + "/").hasPrefix($0 + "/") }
             // Only `access` can tell a read-only file system from a folder of another user.
-            let place = Complaint.nearest(to: error.path)
+            let place = LauncherError.nearest(to: error.path)
             let isReadOnly = unsafe access(place, W_OK) != 0 && errno == EROFS
             throw ContainerRights.complaint(
                 error.path, isReadOnly ? EROFS : EACCES, in: folder ?? error.path)

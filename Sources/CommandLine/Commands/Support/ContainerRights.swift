@@ -88,7 +88,7 @@ enum ContainerRights {
         guard unsafe setgroups(1, groups) == 0, setgid(user.gid) == 0, setuid(user.uid) == 0,
             getuid() == user.uid, geteuid() == user.uid, getegid() == user.gid
         else {
-            throw Complaint(
+            throw LauncherError(
                 "the container was started as root, but cannot switch to another user "
                     + "(\(unsafe String(cString: strerror(errno)))): start it as "
                     + "\(user), or with the capabilities CHOWN, SETGID and SETUID")
@@ -114,12 +114,12 @@ enum ContainerRights {
     }
 
     /// Returns a complaint that names the unusable path, the user, the reason and the remedy.
-    static func complaint(_ path: String, _ code: Int32, in folder: String) -> Complaint {
+    static func complaint(_ path: String, _ code: Int32, in folder: String) -> LauncherError {
         let reason = unsafe String(cString: strerror(code))
         guard code != EROFS else {
-            return Complaint("\(path) cannot be written (\(reason)): mount it writable")
+            return LauncherError("\(path) cannot be written (\(reason)): mount it writable")
         }
-        let found = Complaint.nearest(to: path), mounted = Complaint.nearest(to: folder)
+        let found = LauncherError.nearest(to: path), mounted = LauncherError.nearest(to: folder)
         var status = stat()
         var owner = ""
         if unsafe stat(found, &status) == 0 {
@@ -127,7 +127,7 @@ enum ContainerRights {
             owner = "; \(found) belongs to \(status.st_uid):\(status.st_gid), mode \(mode)"
         }
         let user = "\(geteuid()):\(getegid())"
-        return Complaint(
+        return LauncherError(
             "\(path) cannot be used by \(user), the user of this container (\(reason)\(owner)). "
                 + "Run on the host: 'chown -R \(user) DIR', where DIR is the folder mounted at "
                 + "\(mounted). Or start the container as root (--user 0, or 'user: root' in "

@@ -49,9 +49,10 @@ struct DataOptions: ParsableArguments {
             (one.logs.first?.zxid ?? Zxid(.max)) < (other.logs.first?.zxid ?? Zxid(.max))
         }
         guard let best else {
-            throw Complaint(
+            throw LauncherError(
+.unreachable,
                 "no server of \(found.folder.name) has data that can be read here. Name its "
-                    + "directory: --data DIR", .unreachable)
+                    + "directory: --data DIR")
         }
         return best
     }
@@ -62,11 +63,11 @@ struct DataOptions: ParsableArguments {
         guard isConfiguration(path) else { return try DataPlace(at: path, in: fileSystem) }
         let absolute = Program.absolute(path)
         guard let bytes = try AtomicFile.read(absolute, in: fileSystem) else {
-            throw Complaint("\(path): there is no such file", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path): there is no such file")
         }
         let parsed = ServerConfiguration.parse(FileText.decode(bytes), file: path).configuration
         guard !parsed.dataDirectory.isEmpty else {
-            throw Complaint("\(path) names no dataDir", .inputIsWrong)
+            throw LauncherError(.wrong, "\(path) names no dataDir")
         }
         return try DataPlace(
             DataDirectories(data: parsed.dataDirectory, dataLog: parsed.logDirectory),
@@ -77,7 +78,7 @@ struct DataOptions: ParsableArguments {
     static func findSome(_ path: String) throws -> DataPlace {
         let place = try find(path)
         guard place.logs.isEmpty, place.snapshots.isEmpty else { return place }
-        throw Complaint(
+        throw LauncherError(
             "\(path) leads to \(place.name), and there are neither logs nor snapshots of ZooKeeper. "
                 + "Name the directory that has them")
     }

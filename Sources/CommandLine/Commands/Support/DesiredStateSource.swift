@@ -64,14 +64,15 @@ struct DesiredStateSource {
         let text = (bytes ?? nil).map { FileText.decode($0) }
         if let text, ChangePlanFile.isPlanFile(text) {
             guard let file = ChangePlanFile(text) else {
-                throw Complaint(
-                    "\(path) is a damaged plan; 'aviary plan SPEC --out \(path)' writes a new one",
-                    .inputIsWrong)
+                throw LauncherError(
+.wrong,
+                    "\(path) is a damaged plan; 'aviary plan SPEC --out \(path)' writes a new one")
             }
             if let name = options.ensemble.name, name != file.ensemble {
-                throw Complaint(
+                throw LauncherError(
+.misused,
                     "\(path) is a plan for ensemble \(file.ensemble), not for \(name). Make a new "
-                        + "one: 'aviary plan SPEC --ensemble \(name) --out FILE'", .misused)
+                        + "one: 'aviary plan SPEC --ensemble \(name) --out FILE'")
             }
             let folder = try home.find(file.ensemble)
             CommandHints.concern(folder.name, in: home)
@@ -84,12 +85,12 @@ struct DesiredStateSource {
         }
         let spec = try SpecFile.read(path)
         switch spec.runtime {
-        case "external":
+        case .external:
             self.init(
                 .external(
                     authentication: try options.authentication(), spec: path,
                     credential: options.credential), spec)
-        case "process", "docker", "ssh":
+        case .process, .docker, .ssh:
             let folder = try home.find(options.ensemble.name ?? spec.name, startedBy: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
@@ -110,10 +111,6 @@ struct DesiredStateSource {
             unrecordedLeaving = nil
             specFile = Program.absolute(path)
             wayBack = desired.cost.wayBack
-        default:
-            throw Complaint(
-                "an ensemble with runtime \(spec.runtime) cannot be changed by this command",
-                .inputIsWrong)
         }
     }
 
@@ -220,10 +217,10 @@ extension EnsembleHome {
     /// Returns the ensemble of a spec; if it does not exist yet, throws the command that starts it.
     func find(_ name: String, startedBy spec: String) throws -> EnsembleFolder {
         do { return try find(name) } catch {
-            guard error.kind == .unreachable else { throw error }
-            throw Complaint(
-                "there is no ensemble \(name) yet. To start it with this spec: aviary up \(spec)",
-                .unreachable)
+            guard error.code == .unreachable else { throw error }
+            throw LauncherError(
+.unreachable,
+                "there is no ensemble \(name) yet. To start it with this spec: aviary up \(spec)")
         }
     }
 }
@@ -241,17 +238,19 @@ extension ChangeOptions {
         do throws(StorageError) {
             found = try AtomicFile.read(credential, in: POSIXFileSystem())
         } catch {
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "the credential \(credential) \(error.message). \(form); 'ls -ld \(credential)' shows "
-                    + "what it is", .inputIsWrong)
+                    + "what it is")
         }
         guard let bytes = found else {
-            throw Complaint("there is no file \(credential). \(form)", .inputIsWrong)
+            throw LauncherError(.wrong, "there is no file \(credential). \(form)")
         }
         let line = FileText.decode(bytes).prefix { $0 != "\n" }
         guard line.contains(":") else {
-            throw Complaint(
-                "the first line of \(credential) is not user:password. \(form)", .inputIsWrong)
+            throw LauncherError(
+.wrong,
+                "the first line of \(credential) is not user:password. \(form)")
         }
         return String(line)
     }

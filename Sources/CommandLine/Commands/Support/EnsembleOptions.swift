@@ -40,14 +40,15 @@ struct EnsembleOptions: ParsableArguments {
     /// `word` is a name that was typed without an option: 'aviary down orders'.
     func find(_ word: String? = nil, namedIn file: String? = nil) throws -> ManagedEnsemble {
         if let word, let name, word != name {
-            throw Complaint("name one ensemble, not both \(word) and \(name)", .misused)
+            throw LauncherError(.misused, "name one ensemble, not both \(word) and \(name)")
         }
         let folder = try place.home.find(word ?? name, namedIn: file)
         CommandHints.concern(folder.name, in: place.home)
         guard let spec = try folder.load() else {
-            throw Complaint(
+            throw LauncherError(
+.unreachable,
                 "the ensemble \(folder.name) no longer exists in \(folder.path). 'aviary ls' lists "
-                    + "all ensembles", .unreachable)
+                    + "all ensembles")
         }
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)
     }

@@ -9,7 +9,7 @@ extension ExistingServers {
         guard let word, ExistingServers(sources: [word]).isLive else { return nil }
         var spec: EnsembleSpec
         if let alone = standalone(at: word) {
-            spec = EnsembleSpec(name: word, runtime: "external", config: [], servers: [alone])
+            spec = EnsembleSpec(name: word, runtime: .external, config: [], servers: [alone])
         } else {
             spec = try await ExistingServers(sources: [word]).imported(as: "imported").spec
         }

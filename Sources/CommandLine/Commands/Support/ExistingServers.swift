@@ -26,7 +26,7 @@ struct ExistingServers {
         do throws(ZooKeeperError) {
             return try ConnectString.eachServer(in: sources.joined(separator: ","))
         } catch {
-            throw Complaint(error.message, .misused)
+            throw LauncherError(.misused, error.message)
         }
     }
 

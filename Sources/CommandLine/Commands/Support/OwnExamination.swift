@@ -18,7 +18,7 @@ struct OwnExamination: Sendable {
         let home = EnsembleHome("/" + parts.dropLast(3).joined(separator: "/"))
         let folder = home.folder(String(parts[parts.count - 3]))
         // In containers and on other hosts, the launcher is on another machine: see RelayedExamination.
-        guard let spec = (try? folder.load()) ?? nil, spec.runtime == "process",
+        guard let spec = (try? folder.load()) ?? nil, spec.runtime == .process,
             spec.servers.contains(where: { $0.id == id })
         else { return nil }
         return OwnExamination.findings(of: spec, in: folder)

@@ -31,7 +31,7 @@ struct PassingEnsemble {
         let letters = String(repeating: "X", count: 6)
         var template = Array("\(Program.absolute(place))/aviary-test-\(letters)".utf8CString)
         guard unsafe mkdtemp(&template) != nil else {
-            throw Complaint(
+            throw LauncherError(
                 "no folder can be created in \(place): \(Platform.text(of: errno)). Set TMPDIR to "
                     + "a folder where you may write")
         }
@@ -39,13 +39,13 @@ struct PassingEnsemble {
             String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self))
         var ends: [CInt] = [-1, -1]
         guard unsafe pipe(&ends) == 0 else {
-            throw Complaint("no pipe can be created: \(Platform.text(of: errno))")
+            throw LauncherError("no pipe can be created: \(Platform.text(of: errno))")
         }
         let started = LocalProcess.spawn(
             Program.path, ["test", "--clean-up", home.path], adding: [], [(ends[0], 0)])
         _ = Platform.close(ends[0])
         guard started.failure == 0 else {
-            throw Complaint("\(Program.path): \(Platform.text(of: started.failure))")
+            throw LauncherError("\(Program.path): \(Platform.text(of: started.failure))")
         }
         (cleaner, life) = (started.pid, ends[1])
     }

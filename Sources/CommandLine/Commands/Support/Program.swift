@@ -139,6 +139,11 @@ enum Program {
         noteWithoutNewline(CommandHints.named(line) + "\n")
     }
 
+    static func note(_ message: Message) { note(text(message)) }
+
+    /// Returns a message with its remedies as commands that the user can type.
+    static func text(_ message: Message) -> String { CommandHints.named(message.plainText) }
+
     static func noteWithoutNewline(_ text: String) {
         let bytes = Array(text.utf8)
         _ = unsafe write(STDERR_FILENO, bytes, bytes.count)
@@ -146,16 +151,16 @@ enum Program {
 
     /// Runs a verb, and turns its errors into messages and exit codes.
     static func run(
-        saying say: (String) -> Void = { note("aviary: \($0)") }, _ verb: () throws -> Void
+        saying say: (Message) -> Void = { note("aviary: \($0)") }, _ verb: () throws -> Void
     ) throws {
         defer { ReadingLine.hide() }
         do {
             try verb()
         } catch {
-            guard let complaint = Complaint(error) else { throw error }
+            guard let complaint = LauncherError(forUser: error) else { throw error }
             fflush(nil)
-            say(complaint.description)
-            throw ExitCode(complaint.status.rawValue)
+            say(complaint.message)
+            throw ExitCode(ExitStatus(complaint.code).rawValue)
         }
     }
 }

@@ -35,9 +35,9 @@ struct Readiness {
         progress.finish()
         if !isReady, interruption.hasCome {
             _ = try? ensemble.stop(started)
-            throw Complaint(
-                "interrupted. The started servers were stopped again. To start them: 'aviary up'",
-                .interrupted)
+            throw LauncherError(
+.interrupted,
+                "interrupted. The started servers were stopped again. To start them: 'aviary up'")
         }
         if isReady { return show(status, output) }
         if hasLost { throw lost(status) }
@@ -81,7 +81,7 @@ struct Readiness {
     /// Stops all started servers, because at least one ended right after its start.
     ///
     /// That server would end again, so the others are of no use.
-    private func lost(_ status: EnsembleStatus) -> Complaint {
+    private func lost(_ status: EnsembleStatus) -> LauncherError {
         let ended = zip(ensemble.servers, status.servers).filter {
             $1.pid == nil && started.contains($1.id)
         }
@@ -90,24 +90,24 @@ struct Readiness {
         }
         _ = try? ensemble.stop(started)
         let path = ended.first?.0.logPath ?? ensemble.folder.path
-        return Complaint(
+        return LauncherError(
             "\(ended.count) of \(status.servers.count) servers of \(status.name) ended at once, so "
                 + "the others were stopped, too. The reasons are above; the whole log is in "
                 + "\(path). Fix the problems and type 'aviary up' again")
     }
 
-    private func late(_ status: EnsembleStatus, _ seconds: Double) -> Complaint {
+    private func late(_ status: EnsembleStatus, _ seconds: Double) -> LauncherError {
         for (server, row) in zip(ensemble.servers, status.servers) where row.mode == nil {
             Program.note("server \(row.id): \(MergedLog.reason(of: server))")
         }
         let missing = status.missing ?? "a server is late"
         if !isDetached { _ = try? ensemble.stop(started) }
-        return Complaint(
+        return LauncherError(
+.unreachable,
             "\(status.name) is not ready after \(Int(seconds)) s: \(missing). "
                 + (isDetached
                     ? "Its servers still run: 'aviary wait' waits longer, 'aviary down' stops them"
                     : "Its servers were stopped. 'aviary logs' shows their logs, "
-                        + "'aviary up --timeout SECONDS' waits longer"),
-            .unreachable)
+                        + "'aviary up --timeout SECONDS' waits longer"))
     }
 }

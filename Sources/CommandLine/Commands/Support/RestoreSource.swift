@@ -58,7 +58,7 @@ struct RestoreSource {
                 let source = try read()
                 if !source.isForeign(to: found.folder) { sources.append(source) }
             } catch {
-                problems.append("\n  \(name): \(Complaint(error)?.description ?? "\(error)")")
+                problems.append("\n  \(name): \(LauncherError(forUser: error)?.description ?? "\(error)")")
             }
         }
         for files in found.servers where files.site.problem == nil {
@@ -72,7 +72,7 @@ struct RestoreSource {
             attempt("the backup") { try RestoreSource(path, to: moment) }
         }
         guard let best = sources.max(by: { $0.restoration.target < $1.restoration.target }) else {
-            throw Complaint(
+            throw LauncherError(
                 "no files of \(found.folder.name) lead to that moment. Name others: aviary restore "
                     + "FOLDER --to …" + problems.joined())
         }

@@ -56,7 +56,7 @@ extension RestoredEpochs {
     func rememberIfPossible(_ epoch: Epoch) {
         do { try remember(epoch) } catch {
             Program.note(
-                "\(Complaint(error)?.description ?? String(describing: error)). So the next "
+                "\(LauncherError(describing: error)). So the next "
                     + "restore may need --above and the last zxid of these servers")
         }
     }

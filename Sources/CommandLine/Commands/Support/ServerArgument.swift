@@ -35,16 +35,18 @@ extension [ServerArgument] {
 
 extension SpecFile {
     /// Returns the complaint of a verb that edits the launcher's record and takes no spec.
-    static func refusal(_ path: String, for verb: String) throws -> Complaint {
+    static func refusal(_ path: String, for verb: String) throws -> LauncherError {
         let spec = try read(path)
-        guard spec.runtime == "external" else {
-            return Complaint(
+        guard spec.runtime == .external else {
+            return LauncherError(
+.misused,
                 "\(verb) takes the name of an ensemble, not a spec: type --ensemble \(spec.name) "
-                    + "instead of \(path). To apply the spec: 'aviary apply \(path)'", .misused)
+                    + "instead of \(path). To apply the spec: 'aviary apply \(path)'")
         }
-        return Complaint(
+        return LauncherError(
+.misused,
             "aviary does not start the servers of \(spec.name) (runtime external). Edit 'servers' in "
                 + "\(path). Then 'aviary plan \(path)' shows the steps, and 'aviary apply \(path) "
-                + "--credential FILE' carries them out", .misused)
+                + "--credential FILE' carries them out")
     }
 }

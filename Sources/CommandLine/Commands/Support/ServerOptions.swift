@@ -35,10 +35,10 @@ struct ServerOptions: ParsableArguments {
         if let remedy { loss?.noteRemedy(remedy) }
         guard missed.isEmpty else {
             guard unreachable.isEmpty else {
-                throw Complaint(unreachable.joined(separator: "\n  "), .unreachable)
+                throw LauncherError(.unreachable, unreachable.joined(separator: "\n  "))
             }
             let names = missed.map(String.init)
-            throw Complaint(
+            throw LauncherError(
                 "server \(names.joined(separator: ", ")) of \(found.folder.name) does not run. "
                     + "'aviary start \(names.joined(separator: " "))' starts it")
         }
@@ -52,7 +52,7 @@ struct ServerOptions: ParsableArguments {
             Program.note("server \(server.server.id): \(MergedLog.reason(of: server))")
         }
         let names = ended.map(String.init).joined(separator: " ")
-        throw Complaint(
+        throw LauncherError(
             "these servers of \(ensemble.folder.name) stopped right after their start: \(names). The "
                 + "reason is above. "
                 + "'aviary logs \(names)' shows the whole log")
@@ -81,18 +81,19 @@ extension ManagedEnsemble {
         let unknown = ids.filter { !known.contains($0) }
         for id in unknown {
             guard let place = folder.formerPlace(of: id) else { continue }
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "server \(id) was removed from \(folder.name) permanently. Its files are in "
                     + "\(place). 'aviary add --ensemble \(folder.name)' starts a new server with a "
-                    + "new id",
-                .misused)
+                    + "new id")
         }
         guard unknown.isEmpty else {
             let names = unknown.map(String.init).joined(separator: ", ")
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "there is no server \(names) in \(folder.name), only "
                     + known.map(String.init).joined(separator: ", ")
-                    + "; 'aviary status' shows them", .misused)
+                    + "; 'aviary status' shows them")
         }
     }
 }

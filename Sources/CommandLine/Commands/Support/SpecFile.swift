@@ -22,9 +22,10 @@ enum SpecFile {
         for problem in problems { Program.note(problem.rendered(file: path, source: text)) }
         let errors = problems.filter { $0.severity == .error }
         guard errors.isEmpty, let spec else {
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); 'aviary schema' "
-                    + "prints the format of a spec", .inputIsWrong)
+                    + "prints the format of a spec")
         }
         return (spec, problems.count)
     }
@@ -34,22 +35,24 @@ enum SpecFile {
         do throws(StorageError) {
             found = try AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: sizeMax + 1)
         } catch {
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "the spec \(path) \(error.message). It must be a YAML file that you may read. Look at "
-                    + "it: ls -ld \(ShellWord.quoted(path))", .inputIsWrong)
+                    + "it: ls -ld \(ShellWord.quoted(path))")
         }
         guard let found else {
             let isName = SpecParser.isName(path) && !path.contains(".")
-            throw Complaint(
+            throw LauncherError(
+.wrong,
                 "there is no file \(path). "
                     + (isName ? "To name an ensemble: --ensemble \(path). " : "")
                     + "To start three servers without a file: aviary up. To see the format of a "
-                    + "spec: aviary schema", .inputIsWrong)
+                    + "spec: aviary schema")
         }
         guard found.count <= sizeMax else {
-            throw Complaint(
-                "\(path) is larger than \(sizeMax >> 20) MiB, the limit for a spec",
-                .inputIsWrong)
+            throw LauncherError(
+.wrong,
+                "\(path) is larger than \(sizeMax >> 20) MiB, the limit for a spec")
         }
         return found
     }

@@ -34,7 +34,7 @@ struct StatusSource {
         }
         if let path {
             let spec = try SpecFile.read(path)
-            if spec.runtime == "external" {
+            if spec.runtime == .external {
                 own = nil
                 external = spec
                 name = spec.name

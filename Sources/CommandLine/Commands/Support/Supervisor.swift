@@ -55,11 +55,11 @@ struct Supervisor {
                 }
             }
         } catch {
-            throw Complaint(
+            throw LauncherError(
+LauncherError(forUser: error)?.code ?? .failed,
                 "some servers may still run: "
-                    + "\(Complaint(error)?.description ?? String(describing: error)). 'aviary "
-                    + "status' shows them, 'aviary down' stops them",
-                Complaint(error)?.status ?? .failed)
+                    + "\(LauncherError(describing: error)). 'aviary "
+                    + "status' shows them, 'aviary down' stops them")
         }
     }
 
@@ -114,7 +114,7 @@ struct Supervisor {
                 }
             } catch {
                 Program.note(
-                    "aviary: \(Complaint(error)?.description ?? String(describing: error))")
+                    "aviary: \(LauncherError(describing: error))")
             }
         }
     }

@@ -44,10 +44,10 @@ extension ClientOptions {
         if let error = error as? ZooKeeperError { return complaint(error, addresses) }
         guard let unfinished = error as? Unfinished else { return error }
         let cause = explained(unfinished.cause, addresses)
-        let complaint = Complaint(cause) ?? Complaint(String(describing: cause))
-        return Complaint(
-            "\(complaint)\n\(unfinished.state). Repeat the command, and it does the rest",
-            complaint.status)
+        let complaint = LauncherError(forUser: cause) ?? LauncherError(String(describing: cause))
+        return LauncherError(
+complaint.code,
+            "\(complaint)\n\(unfinished.state). Repeat the command, and it does the rest")
     }
 }
 

@@ -22,7 +22,7 @@ struct AdminPassageCommand: ParsableCommand {
         try Program.run {
             let place = ServerPlace(host: host, port: port)
             if let problem = AdminPassage.run(to: place, configurationPath: file) {
-                throw Complaint(problem, .unreachable)
+                throw LauncherError(.unreachable, problem)
             }
         }
     }

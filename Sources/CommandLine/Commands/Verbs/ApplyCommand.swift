@@ -82,12 +82,13 @@ struct ApplyCommand: AsyncParsableCommand {
     {
         let applier = try source.applier(ChangeApplier.Settings())
         guard let plan = try await applier.plan() else {
-            throw Complaint(
+            throw LauncherError(
+.unreachable,
                 "\(source.name) has no leader, so aviary cannot check whether the plan still fits: "
-                    + source.remedy, .unreachable)
+                    + source.remedy)
         }
         guard plan.madeFor == version else {
-            throw Complaint(
+            throw LauncherError(
                 "the plan was made for configuration \(ChangePlan.hexadecimal(version)), and "
                     + "\(source.name) now has \(ChangePlan.hexadecimal(plan.madeFor)). "
                     + "Make a new plan: aviary plan \(source.spec ?? "SPEC") --out \(path)")

@@ -64,7 +64,7 @@ struct BackupCommand: AsyncParsableCommand {
     private func showStatus() throws {
         let folder = Program.absolute(directory ?? "")
         guard let status = BackupStatus.awaited(in: folder) else {
-            throw Complaint(
+            throw LauncherError(
                 "\(folder) is no backup. To begin one: aviary backup \(ShellWord.quoted(folder))")
         }
         let now = Int64(MachineProbe.time * 1000)

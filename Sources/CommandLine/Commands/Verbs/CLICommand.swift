@@ -53,9 +53,9 @@ struct CLICommand: AsyncParsableCommand {
             guard MonotonicClock.seconds() < end else { break }
             MonotonicClock.sleep(milliseconds: 100)
         }
-        throw Complaint(
-            "\(folder.name) is stopped. Start it: aviary up --ensemble \(folder.name)", .unreachable
-        )
+        throw LauncherError(
+.unreachable,
+            "\(folder.name) is stopped. Start it: aviary up --ensemble \(folder.name)")
     }
 }
 
@@ -71,8 +71,9 @@ extension EnsembleFolder {
             return "\(host):\(port)"
         }
         guard secured.isEmpty else { return secured }
-        throw Complaint(
+        throw LauncherError(
+.misused,
             "\(name) has no port for TLS (secureClient in its spec). Name one with -server, or leave "
-                + "out -client-configuration.", .misused)
+                + "out -client-configuration.")
     }
 }

@@ -31,17 +31,19 @@ struct ConsoleCommand: ParsableCommand {
             let found = try find()
             let status = found.status()
             guard status.servers.contains(where: { $0.mode != nil || $0.pid != nil }) else {
-                throw Complaint(
+                throw LauncherError(
+.unreachable,
                     "\(found.folder.name) is stopped. Start it: aviary up --ensemble "
-                        + "\(found.folder.name)", .unreachable)
+                        + "\(found.folder.name)")
             }
             guard let place = try ConsolePlace.find(found)?.reachable(from: found.folder),
                 let address = place.address
             else {
-                throw Complaint(
+                throw LauncherError(
+.unreachable,
                     "no running server of \(found.folder.name) has a console. It needs an admin port "
                         + "that no other program has, and no aviary.console=off: aviary logs "
-                        + "--ensemble \(found.folder.name)", .unreachable)
+                        + "--ensemble \(found.folder.name)")
             }
             Program.show(address)
             if !print, try open(address, found.folder) {
@@ -73,10 +75,11 @@ struct ConsoleCommand: ParsableCommand {
             let place = ServerPlace(
                 host: server?.clientHost ?? server?.host ?? "HOST",
                 port: server?.ports.admin ?? 8080)
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "aviary did not start the servers of \(source.name), so it cannot sign you in. A "
                     + "server of Aviary has its console at its admin port, such as "
-                    + "http://\(place.text)/console", .misused)
+                    + "http://\(place.text)/console")
         }
         do { return try ensemble.find(name) } catch let error as LauncherError {
             guard name == nil, ensemble.name == nil else { throw error }

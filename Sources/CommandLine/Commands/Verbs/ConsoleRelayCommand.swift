@@ -42,11 +42,11 @@ struct ConsoleRelayCommand: ParsableCommand {
         try Program.run {
             let found = try ensemble.find()
             guard let folder = found.servers.first(where: { $0.server.id == server }) else {
-                throw Complaint("\(found.folder.name) has no server \(server)", .unreachable)
+                throw LauncherError(.unreachable, "\(found.folder.name) has no server \(server)")
             }
             let path = "\(found.folder.path)/\(onlyFindings ? "findings" : "console")-\(server)"
             let lock = Platform.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-            guard lock >= 0 else { throw Complaint("\(path): \(Platform.text(of: errno))") }
+            guard lock >= 0 else { throw LauncherError("\(path): \(Platform.text(of: errno))") }
             defer { _ = Platform.close(lock) }
             guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
                 return Program.show(try ConsoleRelayCommand.port(in: path))
@@ -63,11 +63,12 @@ struct ConsoleRelayCommand: ParsableCommand {
 
     private func relay(to folder: ServerFolder) throws -> PortRelay {
         guard let relay = try PortRelay(to: port, at: folder.adminHost, of: folder) else {
-            throw Complaint("server \(server) is on this machine, and needs no relay")
+            throw LauncherError("server \(server) is on this machine, and needs no relay")
         }
         if let problem = relay.problem {
-            throw Complaint(
-                "the console of server \(server) cannot be reached: \(problem)", .unreachable)
+            throw LauncherError(
+.unreachable,
+                "the console of server \(server) cannot be reached: \(problem)")
         }
         return relay
     }
@@ -78,8 +79,9 @@ struct ConsoleRelayCommand: ParsableCommand {
             if let port = LauncherFile.firstLine(path) { return port }
             MonotonicClock.sleep(milliseconds: 50)
         }
-        throw Complaint(
-            "another 'aviary console' has not reached the server within 10 s", .unreachable)
+        throw LauncherError(
+.unreachable,
+            "another 'aviary console' has not reached the server within 10 s")
     }
 
     /// Returns when the relay is of no use any more.

@@ -31,7 +31,7 @@ struct DoctorCommand: AsyncParsableCommand {
             if let spec {
                 let running = try await ExistingServers.running(at: spec)
                 let (read, warningCount) = try running.map { ($0, 0) } ?? SpecFile.examine(spec)
-                if read.runtime == "external" {
+                if read.runtime == .external {
                     // Servers that aviary did not start cannot be repaired from here.
                     var visit = SpecVisit(read, file: spec, home: ensemble.place.home)
                     var facts = try await visit.facts()

@@ -33,7 +33,7 @@ struct DownCommand: ParsableCommand {
             var left: [String] = []
             var chosen: (own: [String], former: [String]) = ([], [])
             let stopped = try found.exclusively(for: "down") { found in
-                if found.spec.runtime == "process" { chosen = found.chosenDirectories }
+                if found.spec.runtime == .process { chosen = found.chosenDirectories }
                 let stopped = try found.stopShowingProgress(nil, interruption)
                 found.dismantle()
                 if purge { left = try found.purge() }
@@ -59,7 +59,7 @@ struct DownCommand: ParsableCommand {
     private func confirm(_ name: String) throws {
         Program.noteWithoutNewline("This deletes all data of \(name). To continue, type its name: ")
         guard readLine() == name else {
-            throw Complaint("that is not the name \(name), so nothing was stopped or deleted")
+            throw LauncherError("that is not the name \(name), so nothing was stopped or deleted")
         }
     }
 
@@ -88,8 +88,9 @@ extension ManagedEnsemble {
         }
         progress.finish()
         if interruption.hasCome {
-            throw Complaint(
-                "interrupted while stopping; 'aviary status' shows which servers run", .interrupted)
+            throw LauncherError(
+.interrupted,
+                "interrupted while stopping; 'aviary status' shows which servers run")
         }
         return stopped
     }

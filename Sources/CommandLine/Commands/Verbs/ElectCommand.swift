@@ -63,7 +63,7 @@ struct ElectCommand: AsyncParsableCommand {
                 if !stop.isSet { note(ending) }
             } catch {
                 if stop.isSet { break }
-                guard let complaint = Complaint(error), complaint.status == .unreachable else {
+                guard let complaint = LauncherError(forUser: error), complaint.code == .unreachable else {
                     throw error
                 }
                 Program.note("aviary: \(complaint)")

@@ -28,10 +28,10 @@ struct LeaderShowCommand: ParsableCommand {
         try Program.run {
             let found = try StatusSource(spec, ensemble)
             guard let leader = found.look().leader else {
-                throw Complaint(
+                throw LauncherError(
+.unreachable,
                     "\(found.name) has no leader. 'aviary status\(spec.map { " \($0)" } ?? "")' shows "
-                        + "which servers are missing",
-                    .unreachable)
+                        + "which servers are missing")
             }
             output.show(
                 .object([
@@ -77,9 +77,10 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             do { report = try await move.run(to: id) } catch let interrupted as ChangeInterrupted {
                 progress.finish()
                 Program.note(interrupted.probe.summary)
-                throw Complaint(
+                throw LauncherError(
+.interrupted,
                     "interrupted before server \(id) became the leader. All servers have the roles "
-                        + "they had. To continue, run the same command again", .interrupted)
+                        + "they had. To continue, run the same command again")
             } catch {
                 progress.finish()
                 throw error
@@ -97,7 +98,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             return (folder.name, try LeaderMove(folder, binary: Program.path, settings))
         }
         let read = try SpecFile.read(spec)
-        guard read.runtime == "external" else {
+        guard read.runtime == .external else {
             let folder = try options.ensemble.place.home.find(
                 options.ensemble.name ?? read.name, startedBy: spec)
             CommandHints.concern(folder.name, in: options.ensemble.place.home)

@@ -79,8 +79,9 @@ struct LockCommand: AsyncParsableCommand {
                 if isQuiet { throw ExitCode(ExitStatus.interrupted.rawValue) }
                 let holder = (try? await lock.contenders())?.first { $0.isHolder }?.identity ?? ""
                 let who = holder.isEmpty ? "another program" : holder
-                throw Complaint(
-                    "\(who) has the lock \(name), so the command was not started", .interrupted)
+                throw LauncherError(
+.interrupted,
+                    "\(who) has the lock \(name), so the command was not started")
             }
         } end: { ending in
             guard let hold, ending.loss == nil, ![nil, 126, 127].contains(ending.code) else {
@@ -89,9 +90,9 @@ struct LockCommand: AsyncParsableCommand {
             _ = await stop.wait(hold.duration - (ContinuousClock.now - ending.begun))
         }
         if let loss = ending.loss {
-            throw Complaint(
-                "the lock \(name) was lost, so the command was ended: \(loss.message)",
-                .unreachable)
+            throw LauncherError(
+.unreachable,
+                "the lock \(name) was lost, so the command was ended: \(loss.message)")
         }
         guard let code = ending.code else { throw LeasedCommand.interruption }
         return code
@@ -99,19 +100,20 @@ struct LockCommand: AsyncParsableCommand {
 }
 
 extension LeasedCommand {
-    static let interruption = Complaint(
-        "interrupted, and the command was not started", .interrupted)
+    static let interruption = LauncherError(
+.interrupted,
+        "interrupted, and the command was not started")
 
     /// Returns what a failed attempt to get a lease means for the user.
-    static func complaint(_ error: RecipeError, _ what: String) -> Complaint {
+    static func complaint(_ error: RecipeError, _ what: String) -> LauncherError {
         switch error.code {
         case .cancelled: interruption
         case .refused(.noAuth):
-            Complaint(
+            LauncherError(
                 "the ACL of \(error.path) does not allow this. Name a user who may: --credential "
                     + "FILE")
         default:
-            Complaint("\(what): \(error.message)", .unreachable)
+            LauncherError(.unreachable, "\(what): \(error.message)")
         }
     }
 }

@@ -31,7 +31,7 @@ struct LogCommand: ParsableCommand {
         try Program.run {
             let parts = try data.parts()
             guard parts.places.contains(where: { !$0.logs.isEmpty }) else {
-                throw Complaint("there is no log here, only a snapshot: aviary snapshot", .failed)
+                throw LauncherError(.failed, "there is no log here, only a snapshot: aviary snapshot")
             }
             let wanted = path.map { Path($0) }
             lazy var clients = data.clients(of: parts)

@@ -58,9 +58,9 @@ struct LogsCommand: ParsableCommand {
             } while interruption.map { !$0.wait(milliseconds: 50) } ?? false
             let unreachable = found.unreachable(among: chosen.map(\.server.id))
             guard unreachable.isEmpty else {
-                throw Complaint(
-                    "some logs could not be read:\n  " + unreachable.joined(separator: "\n  "),
-                    .unreachable)
+                throw LauncherError(
+.unreachable,
+                    "some logs could not be read:\n  " + unreachable.joined(separator: "\n  "))
             }
         }
     }

@@ -33,15 +33,16 @@ struct PlanCommand: AsyncParsableCommand {
             let applier = try source.applier(settings)
             let name = source.name
             guard let plan = try await applier.plan() else {
-                throw Complaint(
-                    "\(name) has no leader, so its members cannot be read: \(source.remedy)",
-                    .unreachable)
+                throw LauncherError(
+.unreachable,
+                    "\(name) has no leader, so its members cannot be read: \(source.remedy)")
             }
             if let out {
                 guard source.isLocal else {
-                    throw Complaint(
+                    throw LauncherError(
+.misused,
                         "--out is only for ensembles that aviary started. Use the spec instead: "
-                            + "'aviary apply SPEC'", .misused)
+                            + "'aviary apply SPEC'")
                 }
                 let file = ChangePlanFile(
                     ensemble: name, madeFor: plan.madeFor, wanted: source.wanted)

@@ -154,10 +154,11 @@ struct RecoverCommand: ParsableCommand {
         let seconds = MonotonicClock.seconds() - begun
         noteLost(found, next)
         guard isReady else {
-            throw Complaint(
+            throw LauncherError(
+.unreachable,
                 "\(name) has its new data, but is not ready after \(Int(timeout)) s: "
                     + "\(status.missing ?? "a server is late"). Its servers still run: 'aviary "
-                    + "wait' waits longer, 'aviary logs' shows why", .unreachable)
+                    + "wait' waits longer, 'aviary logs' shows why")
         }
         let addresses = status.servers.map(\.clientAddress).joined(separator: ",")
         output.show(
@@ -203,7 +204,7 @@ struct RecoverCommand: ParsableCommand {
         if isOnlyPlanned { return show(bill, nil) }
         output.showAndGoOn(.object(bill.fields), bill.text)
         guard recovery.bill.isEmpty || acceptLoss else {
-            throw Complaint(
+            throw LauncherError(
                 "nothing was written. To continue without these writes: \(command)"
                     + RecoverCommand.option(lost: lost) + " --accept-loss")
         }

@@ -21,7 +21,7 @@ struct RestartCommand: ParsableCommand {
                 for id in servers.ids {
                     _ = try ensemble.stopShowingProgress([id], interruption)
                     guard try ensemble.start(id) else {
-                        throw Complaint(
+                        throw LauncherError(
                             "another process started server \(id) during this restart"
                         )
                     }

@@ -129,7 +129,7 @@ struct RestoreCommand: AsyncParsableCommand {
         }
         found.folder.noteOpenRestore()
         do { try found.exclusively(for: "restore") { try $0.completeRestore() } } catch {
-            Program.note(Complaint(error)?.description ?? String(describing: error))
+            Program.note(LauncherError(describing: error))
         }
     }
 
@@ -147,7 +147,7 @@ struct RestoreCommand: AsyncParsableCommand {
         } catch let error as StorageError {
             // Such an error has nothing to do with the rights of the user.
             guard error.code == .notFound else { throw error }
-            throw Complaint("\(error.path) \(error.message)")
+            throw LauncherError("\(error.path) \(error.message)")
         }
     }
 
@@ -158,7 +158,7 @@ struct RestoreCommand: AsyncParsableCommand {
             "\(source.name) belongs to another ensemble, \(source.ensemble ?? ""), and "
             + "\(folder.name) has data of its own. Choose the right ensemble with --ensemble NAME. "
             + "To replace the data of \(folder.name) nevertheless, add --other-ensemble"
-        guard isOnlyPlanned else { throw Complaint(text) }
+        guard isOnlyPlanned else { throw LauncherError(text) }
         Program.note(text)
     }
 
@@ -209,9 +209,10 @@ struct RestoreCommand: AsyncParsableCommand {
         try found.exclusively(for: "restore") { found in
             try found.folder.requireRecovered()
             guard found.isStopped else {
-                throw Complaint(
+                throw LauncherError(
+.failed,
                     "\(name) runs. Stop it first: aviary down --ensemble \(name). Or restore into new "
-                        + "directories: --into DIR", .failed)
+                        + "directories: --into DIR")
             }
             former = found.freeName(former)
             // Clients may have seen later epochs than those in a backup.
@@ -258,8 +259,9 @@ extension RestoreCommand {
     fileprivate func restore(_ top: Path) async throws {
         try await client.perform { session, chroot in
             guard chroot.absolute("/") == "/" else {
-                throw Complaint(
-                    "leave out the path after --server: --path is the whole path", .misused)
+                throw LauncherError(
+.misused,
+                    "leave out the path after --server: --path is the whole path")
             }
             let source = try find()
             let restoration = source.restoration
@@ -281,7 +283,7 @@ extension RestoreCommand {
                 ReadingLine.show("comparing", detail: ", \($0) znodes so far")
             }
             guard !past.isEmpty || !plan.changes.isEmpty else {
-                throw Complaint("there is no znode \(top), neither then nor now")
+                throw LauncherError("there is no znode \(top), neither then nor now")
             }
             for change in plan.changes { Program.showAndGoOn(change.text) }
             for path in plan.left {
@@ -317,12 +319,12 @@ extension RestoreCommand {
         if result.changes > 0 { Program.note(ZnodeRequests.noteOnNewStats) }
         if !result.conflicts.isEmpty {
             let paths = result.conflicts.prefix(20).map(\.description).joined(separator: "\n  ")
-            throw Complaint(
+            throw LauncherError(
                 "\(result.conflicts.count.counted("znode")) stayed, because others changed them "
                     + "meanwhile. The same command with --plan shows the difference:\n  \(paths)")
         }
         guard let queue else { return }
-        throw Complaint(
+        throw LauncherError(
             "the children of \(queue.path) are back, but new ones would come before them. Let the "
                 + "consumers take them before the producers start, or restore the whole ensemble, "
                 + "which keeps all counters")

@@ -56,7 +56,7 @@ struct RollCommand: AsyncParsableCommand {
         try await Program.run {
             if let path = specs.first {
                 let spec = try SpecFile.read(path)
-                if spec.runtime == "external" { return try await rollExternal(spec, path) }
+                if spec.runtime == .external { return try await rollExternal(spec, path) }
                 var options = options
                 let name = options.ensemble.name ?? spec.name
                 _ = try options.ensemble.place.home.find(name, startedBy: path)
@@ -70,23 +70,23 @@ struct RollCommand: AsyncParsableCommand {
     /// Rolls servers that aviary has started.
     private func rollOwn(_ options: ChangeOptions) async throws {
         try await options.change(leavingStopped: true) { desired, folder in
-            let isDocker = desired.spec.runtime == "docker"
+            let isDocker = desired.spec.runtime == .docker
             if isDocker ? binary != nil : image != nil {
-                throw Complaint(
+                throw LauncherError(
+.misused,
                     "the servers of \(folder.name) start from "
-                        + (isDocker ? "an image: --image NAME" : "a program: --binary PATH"),
-                    .misused)
+                        + (isDocker ? "an image: --image NAME" : "a program: --binary PATH"))
             }
             if restart != nil {
-                throw Complaint(
-                    "aviary restarts the servers of \(folder.name) itself: leave --restart out",
-                    .misused)
+                throw LauncherError(
+.misused,
+                    "aviary restarts the servers of \(folder.name) itself: leave --restart out")
             }
             let path = binary.map { Program.absolute($0) }
             if let path, !Program.isExecutable(path) {
-                throw Complaint(
-                    "\(path) cannot be executed. To see why: ls -l \(path)",
-                    .misused)
+                throw LauncherError(
+.misused,
+                    "\(path) cannot be executed. To see why: ls -l \(path)")
             }
             try desired.roll(ids, binary: path ?? image, mark: RollCommand.mark())
         }
@@ -95,9 +95,10 @@ struct RollCommand: AsyncParsableCommand {
     /// Rolls servers that aviary did not start.
     private func rollExternal(_ spec: EnsembleSpec, _ path: String) async throws {
         if binary != nil || image != nil {
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "aviary did not start the servers of \(spec.name). Install the new program on their hosts, "
-                    + "then restart each server: --restart COMMAND", .misused)
+                    + "then restart each server: --restart COMMAND")
         }
         let means: ExternalRoll.Means
         if let restart {
@@ -105,11 +106,12 @@ struct RollCommand: AsyncParsableCommand {
         } else if Program.isAttended {
             means = .person
         } else {
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "aviary did not start the servers of \(spec.name). Name the command that restarts one: "
                     + "aviary roll \(path) --restart 'ssh \"$AVIARY_HOST\" systemctl restart "
                     + "zookeeper'. Or run the command in a terminal without --restart, and restart "
-                    + "each server when aviary names it", .misused)
+                    + "each server when aviary names it")
         }
         let roll = try ExternalRoll(
             spec, ids, by: means, seconds: options.timeout, home: options.ensemble.place.home

@@ -38,7 +38,7 @@ struct SnapshotCommand: ParsableCommand {
         try Program.run {
             let place = try data.find()
             guard let file = place.snapshots.last else {
-                throw Complaint("there is no snapshot here, only a log: aviary log", .failed)
+                throw LauncherError(.failed, "there is no snapshot here, only a log: aviary log")
             }
             let wanted = path.map { Path($0) }
             let isJSON = output.json

@@ -102,9 +102,10 @@ struct TakeoverCommand: AsyncParsableCommand {
             }
             func planned() async throws -> ChangePlan {
                 if let plan = try await applier(ChangeApplier.Settings()).plan() { return plan }
-                throw Complaint(
+                throw LauncherError(
+.unreachable,
                     "\(spec.name) has no leader, or its servers do not answer to srvr: add it to their "
-                        + "4lw.commands.whitelist", .unreachable)
+                        + "4lw.commands.whitelist")
             }
             var plan = try await planned()
             var obstacle: LauncherError?
@@ -159,12 +160,12 @@ struct TakeoverCommand: AsyncParsableCommand {
             result = found
             spec = found.spec
             // The notes are about Aviary and its specs.
-            if !back, spec.runtime == "external" {
+            if !back, spec.runtime == .external {
                 for note in found.notes { Program.note("aviary: \(note)") }
                 try checkFiles(of: spec)
             }
         }
-        guard spec.runtime == "external" else {
+        guard spec.runtime == .external else {
             if specFile == nil {
                 let port = spec.servers.first?.ports.client ?? 2181
                 throw alone(at: ServerPlace(host: "localhost", port: port))
@@ -174,8 +175,9 @@ struct TakeoverCommand: AsyncParsableCommand {
                 ? "To go back to Apache ZooKeeper, type 'aviary down \(spec.name)', "
                     + "and start its servers with their old zoo.cfg files"
                 : "There is nothing to replace"
-            throw Complaint(
-                "aviary itself starts the servers of \(spec.name). \(advice)", .misused)
+            throw LauncherError(
+.misused,
+                "aviary itself starts the servers of \(spec.name). \(advice)")
         }
         if !back, !services, specFile != nil || existing.isLive { try review(result) }
         return result
@@ -186,10 +188,11 @@ struct TakeoverCommand: AsyncParsableCommand {
         let review = SettingsReview(found.spec, doors: doors(found))
         for note in review.notes { Program.note(note) }
         guard !review.refusals.isEmpty else { return }
-        throw Complaint(
+        throw LauncherError(
+.wrong,
             review.refusals.joined(separator: "\n")
                 + "\nAviary would not start with these settings. "
-                + "Nothing was changed", .inputIsWrong)
+                + "Nothing was changed")
     }
 
     private var existing: ExistingServers {
@@ -203,11 +206,12 @@ struct TakeoverCommand: AsyncParsableCommand {
     }
 
     /// The error for a server without others, with what to type instead.
-    private func alone(at place: ServerPlace) -> Complaint {
+    private func alone(at place: ServerPlace) -> LauncherError {
         let words = ServerReplacement(of: place, by: product).text
-        return Complaint(
+        return LauncherError(
+.misused,
             "the server at \(place.text) stands alone, so its clients must wait while it is "
-                + "replaced.\n\(words)", .misused)
+                + "replaced.\n\(words)")
     }
 
     /// Refuses files from which a server of Aviary would not start, before any server stops.
@@ -227,9 +231,10 @@ struct TakeoverCommand: AsyncParsableCommand {
         }
         let refusals = sources.compactMap { ServerProgram.refusal(of: Program.absolute($0)) }
         guard !refusals.isEmpty else { return }
-        throw Complaint(
+        throw LauncherError(
+.wrong,
             refusals.joined(separator: "\n") + "\nAviary would not start from these files. Nothing "
-                + "was changed", .inputIsWrong)
+                + "was changed")
     }
 
     /// Reads the members from the running servers, or from their files.
@@ -244,7 +249,7 @@ struct TakeoverCommand: AsyncParsableCommand {
                 return try await existing.imported(as: options.ensemble.name ?? name)
             } catch let error as LauncherError {
                 let isSilence =
-                    error.kind == .unreachable || error.description.contains("does not answer")
+                    error.code == .unreachable || error.description.contains("does not answer")
                 guard existing.isLive, isSilence,
                     MonotonicClock.seconds() - begun < options.timeout
                 else { throw error }
@@ -276,12 +281,12 @@ struct TakeoverCommand: AsyncParsableCommand {
         if let hosts { return .services(hosts) }
         if let command { return .command(command) }
         guard Program.isAttended || isOnlyPlanned else {
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "add --services, and aviary replaces each server itself. Or name the command that "
                     + "replaces one server: --switch 'ssh \"$AVIARY_HOST\" "
                     + "/usr/local/bin/replace-zookeeper \"$AVIARY_PRODUCT\"'. Or run this in a "
-                    + "terminal without both, and replace each server when aviary names it",
-                .misused)
+                    + "terminal without both, and replace each server when aviary names it")
         }
         return .person
     }

@@ -91,10 +91,11 @@ struct TestCommand: ParsableCommand {
             // The command must get what this process got, such as the pipe of `<(generate)`.
             GuardedGroup.prepare()
             let wanted = try spec.map { try SpecFile.read($0) }
-            if let wanted, wanted.runtime != "process" {
-                throw Complaint(
+            if let wanted, wanted.runtime != .process {
+                throw LauncherError(
+.wrong,
                     "aviary test starts the servers as processes of this machine: write 'runtime: "
-                        + "process' into the spec, or nothing", .inputIsWrong)
+                        + "process' into the spec, or nothing")
             }
             let passing = try PassingEnsemble()
             defer { passing.remove() }
@@ -153,12 +154,13 @@ struct TestCommand: ParsableCommand {
             return !interruption.hasCome && status.servers.allSatisfy { $0.pid != nil }
         }
         guard !isReady else { return ensemble }
-        if interruption.hasCome { throw Complaint("interrupted", .interrupted) }
+        if interruption.hasCome { throw LauncherError(.interrupted, "interrupted") }
         for (server, row) in zip(ensemble.servers, status.servers) where row.mode == nil {
             Program.note("server \(row.id): \(MergedLog.reason(of: server))")
         }
-        throw Complaint(
-            "the servers are not ready: \(status.missing ?? "a server is late")", .unreachable)
+        throw LauncherError(
+.unreachable,
+            "the servers are not ready: \(status.missing ?? "a server is late")")
     }
 
     /// Runs the command to its end, and returns its exit code.

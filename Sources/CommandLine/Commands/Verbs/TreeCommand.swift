@@ -102,9 +102,10 @@ struct TreeOptions: ParsableArguments {
     private func folder(_ mode: TreeImport.Mode) throws -> TreeFolder {
         let folder = TreeFolder(Program.absolute(directory), dataBytesMax: maxBytes)
         guard try folder.check() > 1 || mode != .mirror else {
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "\(directory) has no znodes, and --delete would delete all of \(path). For that, type "
-                    + "'aviary cli deleteall \(path)'", .misused)
+                    + "'aviary cli deleteall \(path)'")
         }
         return folder
     }

@@ -130,7 +130,7 @@ struct UpCommand: ParsableCommand {
             Program.note(
                 "Every machine that reaches this one can connect to \(folder.name), as before. Close "
                     + "it: aviary down \(name) && aviary up \(name) --listen 127.0.0.1")
-        } else if chosen.resumption == nil, chosen.spec.runtime == "process",
+        } else if chosen.resumption == nil, chosen.spec.runtime == .process,
             !chosen.spec.config.contains(where: { $0.key == "clientPortAddress" }),
             let open = chosen.spec.servers.first(where: {
                 !HostName.isLoopback($0.host) && chosen.spec.clientAddress(of: $0) == nil
@@ -160,11 +160,12 @@ struct UpCommand: ParsableCommand {
 
     /// Returns the ensemble's folder, which may not exist yet.
     private func folder(_ wanted: EnsembleSpec?) throws -> EnsembleFolder {
-        if let wanted, wanted.runtime == "external" {
-            throw Complaint(
+        if let wanted, wanted.runtime == .external {
+            throw LauncherError(
+.wrong,
                 "This spec has runtime: external, so aviary does not start its servers. Write their "
                     + "files: aviary generate \(spec.map(ShellWord.quoted) ?? "SPEC") --out DIR. Start each one: aviary server "
-                    + "ZOO_CFG", .inputIsWrong)
+                    + "ZOO_CFG")
         }
         let home = ensemble.place.home
         let name = try ensemble.name ?? wanted?.name ?? known(in: home) ?? "local"
@@ -178,17 +179,18 @@ struct UpCommand: ParsableCommand {
         let name = folder.name
         let known = try folder.load()
         if let count, let known, known.servers.count != count {
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "ensemble \(name) has \(known.servers.count) servers, not \(count). To start them: "
                     + "'aviary up --ensemble \(name)'. To change their number: 'aviary scale "
-                    + "\(count)'. To start another ensemble: --ensemble NAME", .misused)
+                    + "\(count)'. To start another ensemble: --ensemble NAME")
         }
         if let port, let known, known.portBase != port {
-            throw Complaint(
+            throw LauncherError(
+.misused,
                 "ensemble \(name) already has its ports: clients connect to "
                     + "\(known.connectString). Start another ensemble there: aviary up --ensemble "
-                    + "NAME --port \(port)",
-                .misused)
+                    + "NAME --port \(port)")
         }
         var spec =
             wanted ?? known ?? EnsembleSpec.local(name: name, count: count ?? 3, portBase: port)
@@ -216,7 +218,7 @@ struct UpCommand: ParsableCommand {
             }
         } else {
             if let problem = SpecVisit.problemOfHosts(spec) {
-                throw Complaint(problem, .inputIsWrong)
+                throw LauncherError(.wrong, problem)
             }
             if let count, count % 2 == 0 { Program.note(EnsembleSpec.costOfEven(count)) }
             spec = spec.closedByDefault()

@@ -55,14 +55,14 @@ struct WaitCommand: ParsableCommand {
             }
             guard !isMet else { return }
             if interruption.hasCome {
-                throw Complaint("interrupted. To keep waiting: 'aviary wait'", .interrupted)
+                throw LauncherError(.interrupted, "interrupted. To keep waiting: 'aviary wait'")
             }
-            throw Complaint(
+            throw LauncherError(
+.unreachable,
                 "\(found.name) is not \(condition == .leader ? "led" : condition.rawValue) "
                     + "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
                     + (spec.map { "Details: 'aviary status \($0)'" }
-                        ?? "Details: 'aviary status' and 'aviary logs'"),
-                .unreachable)
+                        ?? "Details: 'aviary status' and 'aviary logs'"))
         }
     }
 

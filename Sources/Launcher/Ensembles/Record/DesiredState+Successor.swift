@@ -31,9 +31,9 @@ extension DesiredState {
     }
 
     private func obstacle(toKeeping port: Int) -> String? {
-        if spec.runtime == "docker" { return "a running container cannot publish another port" }
+        if spec.runtime == .docker { return "a running container cannot publish another port" }
         // The launcher cannot tell whether a port of another host is free.
-        if spec.runtime == "ssh" { return nil }
+        if spec.runtime == .ssh { return nil }
         let isOwn = record.servers.contains { $0.ports.all.contains(port) && isRunning($0) }
         return isOwn || isPortFree(port) ? nil : "another program uses that port"
     }

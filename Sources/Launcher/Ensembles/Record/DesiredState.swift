@@ -74,7 +74,7 @@ package struct DesiredState {
     /// Adds servers, with ids that no server has or had, and ports next to those of the other
     /// servers.
     package mutating func add(_ count: Int, isObserver: Bool) throws(LauncherError) {
-        guard spec.runtime != "ssh" else {
+        guard spec.runtime != .ssh else {
             throw LauncherError(
                 .misused,
                 "only a spec can say on which hosts new servers run. Add them to the spec, then "
@@ -101,7 +101,7 @@ package struct DesiredState {
         server.ports = ports(server.id, like: model.ports)
         server.arePortsChosen = true
         server.binary = spec.sources.first.map { $0.name } ?? model.binary
-        if spec.runtime == "docker" {
+        if spec.runtime == .docker {
             server.host = SpecReader.containerHost(server.id, in: spec.name)
         }
         let place = spec.servers.count { $0.id < server.id }
@@ -296,7 +296,7 @@ package struct DesiredState {
             result.servers[place].binary = old.map(\.binary) ?? spec.sources.first?.name
             result.servers[place].rollMark = old?.rollMark
             // The launcher cannot tell whether a port of another host is free.
-            let isElsewhere = spec.runtime == "ssh"
+            let isElsewhere = spec.runtime == .ssh
             if isElsewhere {
                 if let old { result.servers[place].ports = server.ports(after: old.ports) { $1 } }
             } else if let old {
@@ -328,7 +328,7 @@ package struct DesiredState {
     /// Gives a new id to a server that the spec only counts, or that has the id of a former member.
     private mutating func number(_ server: inout ServerSpec) throws(LauncherError) {
         server.id = try nextID()
-        guard spec.runtime == "docker" else { return }
+        guard spec.runtime == .docker else { return }
         server.host = SpecReader.containerHost(server.id, in: spec.name)
     }
 

@@ -26,7 +26,7 @@ extension EnsembleSpec {
         let all = sources
         guard all.count > 1 else { return nil }
         let own =
-            runtime == "docker" ? image ?? "the image of the spec" : "the launcher's own program"
+            runtime == .docker ? image ?? "the image of the spec" : "the launcher's own program"
         return all.map { source in
             let ids = source.servers.map(String.init).joined(separator: ", ")
             return "server\(source.servers.count == 1 ? "" : "s") \(ids): \(source.name ?? own)"

@@ -131,7 +131,7 @@ extension EnsembleFolder {
     ///
     /// So an old spec file that still contains it does not count as edited.
     package func rememberFormer(_ server: ServerSpec) throws(StorageError) {
-        var kept = EnsembleSpec(name: name, runtime: "process", config: [], servers: formerServers)
+        var kept = EnsembleSpec(name: name, runtime: .process, config: [], servers: formerServers)
         kept.servers.removeAll { $0.id == server.id }
         // Drop its zoo.cfg keys: they may contain secrets, and no spec is compared with them.
         var server = server

@@ -68,7 +68,7 @@ package struct EnsembleFolder: Sendable {
     /// Whether a change on record has steps left.
     package var hasOpenChange: Bool {
         guard let wanted = (try? loadWanted()) ?? nil else { return false }
-        if ((try? load()) ?? nil) != wanted || wanted.runtime == "ssh" { return true }
+        if ((try? load()) ?? nil) != wanted || wanted.runtime == .ssh { return true }
         return ServerFolder.all(of: wanted, in: path).contains { server in
             (try? server.fileSystem.exists(server.joiningPath)) ?? false
         }

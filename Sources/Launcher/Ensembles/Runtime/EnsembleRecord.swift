@@ -59,7 +59,7 @@ package enum EnsembleRecord {
 
     /// Reads a spec from its lines; unknown lines are skipped.
     package static func spec(_ text: String, name: String) -> EnsembleSpec {
-        var spec = EnsembleSpec(name: name, runtime: "process", config: [], servers: [])
+        var spec = EnsembleSpec(name: name, runtime: .process, config: [], servers: [])
         for line in text.split(separator: "\n") { read(line, into: &spec) }
         return spec
     }
@@ -72,7 +72,7 @@ package enum EnsembleRecord {
             return
         }
         switch words[0] {
-        case "runtime": spec.runtime = String(words[1])
+        case "runtime": spec.runtime = RuntimeKind(rawValue: String(words[1])) ?? .process
         case "image": spec.image = String(line.dropFirst("image ".count))
         case "listen": if words.count == 2 { spec.listen = String(words[1]) }
         case "ports": spec.portBase = Int(words[1])

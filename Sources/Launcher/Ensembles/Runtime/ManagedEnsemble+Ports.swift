@@ -91,7 +91,7 @@ extension ServerFolder {
     /// Whether clients of `localhost` can reach another program, which has the client port at `::1`.
     package var isClientPortShadowed: Bool {
         let port = server.ports.client
-        guard spec.runtime == "process", clientHost == "localhost",
+        guard spec.runtime == .process, clientHost == "localhost",
             PortReservation.isAnswered(port, at: "::1")
         else { return false }
         if clientAddress == "127.0.0.1" { return true }

@@ -124,7 +124,7 @@ package struct ManagedEnsemble {
     package mutating func start() throws -> [Int] {
         let isNew = try folder.load() == nil
         do { return try startStopped(isNew: isNew) } catch {
-            if isNew, spec.runtime != "ssh" { forgetBeginning() }
+            if isNew, spec.runtime != .ssh { forgetBeginning() }
             throw error
         }
     }
@@ -199,7 +199,7 @@ package struct ManagedEnsemble {
     /// Checks that all binaries or images are available, before any server starts.
     func require() throws(LauncherError) {
         var known: Set<String> = []
-        if spec.runtime == "docker", spec.image == nil {
+        if spec.runtime == .docker, spec.image == nil {
             throw LauncherError(
                 .wrong,
                 "runtime: docker needs an image. Write 'docker: {image: aviary}' into the spec")
@@ -216,10 +216,10 @@ package struct ManagedEnsemble {
     package func obstacles() -> [String] {
         var trial = self
         let servers = servers
-        if spec.runtime == "ssh" { return RemoteSite.obstacles(of: servers) }
+        if spec.runtime == .ssh { return RemoteSite.obstacles(of: servers) }
         var found: [String] = []
         func note(_ text: String) { if !found.contains(text) { found.append(text) } }
-        if spec.runtime == "docker", spec.image == nil {
+        if spec.runtime == .docker, spec.image == nil {
             note("runtime: docker needs an image. Write 'docker: {image: aviary}' into the spec")
         }
         let isNew = ((try? folder.load()) ?? nil) == nil
@@ -233,7 +233,7 @@ package struct ManagedEnsemble {
                 let mayMove = isNew && !server.server.arePortsChosen
                 for each in try trial.reserve(place, mayMove: mayMove) { each.socket.close() }
             } catch { note(error.description) }
-            if spec.runtime == "process",
+            if spec.runtime == .process,
                 let problem = Recovery.problem(
                     ofSnapshotsIn: server.dataDirectory + "/version-2", of: server.fileSystem)
             {

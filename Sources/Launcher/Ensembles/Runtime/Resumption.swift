@@ -124,7 +124,7 @@ extension EnsembleSpec {
             spec.servers[place].binary = old.binary
             spec.servers[place].rollMark = old.rollMark
             spec.servers[place].ports = server.ports(after: old.ports) { service, port in
-                guard known.runtime != "ssh", server.isOpen(service),
+                guard known.runtime != .ssh, server.isOpen(service),
                     let free = PortReservation.take(port, isLoopback: false, orAny: true)
                 else { return port }
                 free.close()

@@ -119,7 +119,7 @@ struct UsageProbe {
             let folder = servers[asked[index]].folder
             // The host name of a container leads nowhere here. With TLS, no password goes in plain text.
             return answers[index] == nil
-                && (isElsewhere || folder.spec.runtime != "docker" && !folder.needsAdminTLS)
+                && (isElsewhere || folder.spec.runtime != .docker && !folder.needsAdminTLS)
         }
         let places = left.compactMap { servers[asked[$0]].place }
         for (place, answer) in zip(

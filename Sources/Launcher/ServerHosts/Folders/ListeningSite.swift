@@ -25,7 +25,7 @@ extension ServerFolder {
     package var clientAddress: String? {
         let wanted = spec.clientAddress(of: server)
         if let wanted, HostName.isWildcard(wanted) { return wanted }
-        guard spec.runtime == "process",
+        guard spec.runtime == .process,
             let member = members?.member(ServerID(Int64(server.id))), let agreed = member.client
         else { return wanted }
         guard agreed.isWildcard else { return agreed.host.description }
@@ -36,7 +36,7 @@ extension ServerFolder {
 extension ServerFolder {
     /// The address for clients, if no port of this machine can be opened there.
     package var unavailableAddress: String? {
-        guard spec.runtime == "process", let address = clientAddress, !HostName.isWildcard(address),
+        guard spec.runtime == .process, let address = clientAddress, !HostName.isWildcard(address),
             let free = PortReservation.take(0, isLoopback: false, orAny: false)
         else { return nil }
         defer { free.close() }

@@ -23,7 +23,7 @@ extension ServerFolder {
         ]
         if let logs = server.dataLogDir { keys.append(ConfigEntry(key: "dataLogDir", value: logs)) }
         // A container's address can change while its name stays.
-        if spec.runtime == "docker" {
+        if spec.runtime == .docker {
             keys.append(ConfigEntry(key: "quorumListenOnAllIPs", value: "true"))
         }
         keys += [
@@ -36,7 +36,7 @@ extension ServerFolder {
             // The address of the client port is in the member list. In a container a server listens
             // at every address.
             let port = PublishedPort(rawValue: entry.key)
-            if port == .client || port != nil && spec.runtime == "docker" { continue }
+            if port == .client || port != nil && spec.runtime == .docker { continue }
             if let place = keys.firstIndex(where: { $0.key == entry.key }) {
                 keys[place].value = entry.value
             } else {
@@ -54,7 +54,7 @@ extension ServerFolder {
             if let value { keys.append(ConfigEntry(key: key, value: value)) }
         }
         // The ports of a container are published at the address, and not opened there.
-        let chosen = spec.runtime == "docker" ? nil : spec.listenAddress(of: server)
+        let chosen = spec.runtime == .docker ? nil : spec.listenAddress(of: server)
         let address = chosen.flatMap { HostName.isWildcard($0) ? nil : $0 }
         let isLocal = ["localhost", "127.0.0.1"].contains(server.host)
         let forOperators = address ?? (isLocal && chosen == nil ? "127.0.0.1" : nil)
@@ -81,7 +81,7 @@ extension EnsembleSpec {
     /// Returns the server with the client address for its line in the member list.
     func addressed(_ server: ServerSpec) -> ServerSpec {
         // In a container the server listens at every address. The engine publishes the port at one.
-        guard server.clientHost == nil, runtime != "docker",
+        guard server.clientHost == nil, runtime != .docker,
             let address = clientAddress(of: server), !HostName.isWildcard(address)
         else { return server }
         var server = server

@@ -179,7 +179,7 @@ package struct ServerFolder: Sendable {
     /// Returns the lines of the stamp for the roll and for the binary or image.
     private func source(_ image: String?) -> String {
         let roll = "roll=\(server.rollMark ?? "")\n"
-        guard spec.runtime == "docker" else { return "binary=\(server.binary ?? "")\n" + roll }
+        guard spec.runtime == .docker else { return "binary=\(server.binary ?? "")\n" + roll }
         return "image=\(image ?? "")\n" + roll
     }
 

@@ -12,36 +12,8 @@ internal import Synchronization
     package import Musl
 #endif
 
-/// The way in which a process has ended.
-package enum ProcessEnding: Equatable, Sendable {
-    case exited(status: CInt)
-    case killed(signal: CInt)
-
-    private static let all: Mutex<[pid_t: ProcessEnding]> = Mutex([:])
-
-    /// Reads the status that the system reports for a child.
-    package init(waitStatus: CInt) {
-        let signal = waitStatus & 0x7f
-        self = signal == 0 ? .exited(status: waitStatus >> 8 & 0xff) : .killed(signal: signal)
-    }
-
-    /// The exit code as shells report it.
-    package var code: Int32 {
-        switch self {
-        case .exited(let status): status
-        case .killed(let signal): 128 + signal
-        }
-    }
-
-    /// The ending as text: "with exit status 1", "by signal 9 (Killed)".
-    package var text: String {
-        switch self {
-        case .exited(let status): return "with exit status \(status)"
-        case .killed(let signal):
-            let name = unsafe strsignal(signal).map { unsafe String(cString: $0) }
-            return "by signal \(signal)\(name.map { " (\($0))" } ?? "")"
-        }
-    }
+extension ProcessEnding {
+    private static let all: Mutex<[Int32: ProcessEnding]> = Mutex([:])
 
     /// Records how child processes have ended.
     package static func reap() {
@@ -55,7 +27,7 @@ package enum ProcessEnding: Equatable, Sendable {
     }
 
     /// Returns how a child of this process has ended; nil if it is no child, or still runs.
-    package static func of(_ pid: pid_t) -> ProcessEnding? { all.withLock { $0[pid] } }
+    package static func of(_ pid: Int32) -> ProcessEnding? { all.withLock { $0[pid] } }
 }
 
 extension ServerFolder {
@@ -120,4 +92,20 @@ extension ServerFolder {
         // If the mark is too large, the log was truncated.
         return mark <= size ? mark : 0
     }
+}
+
+extension LocalProcess {
+    /// The former interface of `Processes.spawn`.
+    package static func spawn(
+        _ binary: String, _ arguments: [String], adding entries: [String],
+        _ inherited: [(from: CInt, to: CInt)], sharesTerminal: Bool = false,
+        resetting more: [CInt] = [], group: Int32? = nil
+    ) -> (pid: Int32, failure: CInt) {
+        do {
+            let pid = try Processes.spawn(binary, arguments, adding: entries, inherited, sharesTerminal: sharesTerminal, resetting: more.map(Signal.init), group: group)
+            return (pid, 0)
+        } catch { return (0, error.number) }
+    }
+
+    package static var inheritable: [CInt] { Descriptor.inheritable }
 }

@@ -75,7 +75,7 @@ package struct HostService {
                 }
             return HostMessage(words: ["no", kind, error.message])
         } catch let error as LauncherError {
-            let kind = error.kind == .wrong ? "wrong" : "refused"
+            let kind = error.code == .wrong ? "wrong" : "refused"
             return HostMessage(words: ["no", kind, error.description])
         } catch {
             return HostMessage(words: ["no", "failed", String(describing: error)])

@@ -144,8 +144,8 @@ package enum Sites {
     /// Returns the site of a server, according to the runtime of its spec.
     package static func site(of server: ServerSpec, in spec: EnsembleSpec) -> any ServerSite {
         switch spec.runtime {
-        case "docker": return ContainerSite.shared
-        case "ssh":
+        case .docker: return ContainerSite.shared
+        case .ssh:
             let settings = spec.ssh ?? SSHSettings()
             let key = "\(server.host) \(settings)"
             return remote.withLock { sites in

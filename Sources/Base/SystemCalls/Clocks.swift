@@ -19,6 +19,16 @@ package enum MonotonicClock {
     package static func sleep(milliseconds: Int) { usleep(UInt32(milliseconds) * 1000) }
 }
 
+/// The time of day, which can jump.
+package enum WallClock {
+    /// Returns the seconds since 1970.
+    package static func seconds() -> Double {
+        var time = timespec()
+        unsafe clock_gettime(CLOCK_REALTIME, &time)
+        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+    }
+}
+
 /// The attempts of a loop that asks something until a time is over, with a pause before each but the first.
 ///
 /// The time counts, and not the number of attempts: a server that accepts a connection and never answers

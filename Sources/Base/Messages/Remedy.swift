@@ -1,0 +1,25 @@
+/// A command of aviary that the user can type to mend something, or to see more.
+package struct Remedy: Hashable, Sendable {
+    /// The subcommands that messages propose.
+    package enum Subcommand: String, CaseIterable, Sendable {
+        case add, apply, backup, check, cli, console, doctor, down, elect, generate, health, history
+        case `import`, kill, leader, lock, log, logs, ls, pause, plan, recover, remove, render
+        case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start
+        case status, stop, takeover, test, top, tree, up, use, wait, watch
+        case leaderMove = "leader move"
+    }
+
+    package var subcommand: Subcommand
+    /// The words behind the subcommand, quoted for a shell; `SPEC` and the like stand for a value.
+    package var arguments: [String]
+
+    package init(_ subcommand: Subcommand, _ arguments: [String] = []) {
+        self.subcommand = subcommand
+        self.arguments = arguments
+    }
+
+    /// Returns the command line, with `options` before the arguments.
+    package func command(options: [String] = []) -> String {
+        (["aviary", subcommand.rawValue] + options + arguments).joined(separator: " ")
+    }
+}

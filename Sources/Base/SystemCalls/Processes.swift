@@ -1,0 +1,205 @@
+// This process, its environment and its children.
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#else
+    import Musl
+#endif
+
+/// The environment of this process.
+package enum ProcessEnvironment {
+    /// The value of a variable; nil if it is not set.
+    package static subscript(name: String) -> String? {
+        get { unsafe getenv(name).map { unsafe String(cString: $0) } }
+        set { _ = unsafe newValue.map { unsafe setenv(name, $0, 1) } ?? unsetenv(name) }
+    }
+
+    /// All variables, each as `NAME=VALUE`.
+    package static var entries: [String] { rawEntries.map(text) }
+
+    /// The entries as C strings: a value need not be UTF-8.
+    static var rawEntries: [[CChar]] {
+        var all: [[CChar]] = []
+        var next = unsafe environ
+        while let entry = unsafe next.pointee {
+            all.append(unsafe Array(UnsafeBufferPointer(start: entry, count: strlen(entry) + 1)))
+            unsafe next += 1
+        }
+        return all
+    }
+}
+
+/// This process.
+package enum OwnProcess {
+    package static var id: Int32 { getpid() }
+    package static var parent: Int32 { getppid() }
+    package static var user: UInt32 { getuid() }
+    package static var group: UInt32 { getgid() }
+    package static var effectiveUser: UInt32 { geteuid() }
+    package static var effectiveGroup: UInt32 { getegid() }
+
+    /// The name of this machine.
+    package static var hostName: String {
+        var buffer = [CChar](repeating: 0, count: 257)
+        return unsafe gethostname(&buffer, 256) == 0 ? text(buffer) : ""
+    }
+
+    /// How many files the process may open.
+    package static var openFilesMax: Int {
+        var limit = rlimit()
+        #if canImport(Glibc)
+            let result = unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
+        #else
+            let result = unsafe getrlimit(RLIMIT_NOFILE, &limit)
+        #endif
+        return result == 0 ? Int(clamping: limit.rlim_cur) : 1 << 20
+    }
+
+    /// The unit of processor times in /proc.
+    package static var ticksPerSecond: Int { max(1, sysconf(Int32(_SC_CLK_TCK))) }
+    package static var pageSize: Int { max(4096, sysconf(Int32(_SC_PAGESIZE))) }
+
+    /// Writes what `print` has buffered.
+    package static func flushOutput() { fflush(nil) }
+
+    /// Ends the process in the ordinary way.
+    package static func end(_ code: Int32) -> Never { exit(code) }
+
+    /// Ends the process without flushing output.
+    package static func endAtOnce(_ code: Int32) -> Never { _exit(code) }
+}
+
+/// The way in which a process has ended.
+package enum ProcessEnding: Equatable, Sendable {
+    case exited(status: CInt)
+    case killed(signal: CInt)
+
+    /// Reads the status that the system reports for a child.
+    package init(waitStatus: CInt) {
+        let signal = waitStatus & 0x7f
+        self = signal == 0 ? .exited(status: waitStatus >> 8 & 0xff) : .killed(signal: signal)
+    }
+
+    /// The exit code as shells report it.
+    package var code: Int32 {
+        switch self {
+        case .exited(let status): status
+        case .killed(let signal): 128 + signal
+        }
+    }
+
+    /// The ending as text: "with exit status 1", "by signal 9 (Killed)".
+    package var text: String {
+        switch self {
+        case .exited(let status): return "with exit status \(status)"
+        case .killed(let signal):
+            let name = unsafe strsignal(signal).map { unsafe String(cString: $0) }
+            return "by signal \(signal)\(name.map { " (\($0))" } ?? "")"
+        }
+    }
+}
+
+/// Other processes.
+package enum Processes {
+    /// Collects a child that has ended; nil while it runs. With -1, collects any child.
+    ///
+    /// - Throws: An error if there is no such child, also if it was collected before.
+    package static func collect(
+        _ pid: Int32, waiting: Bool = false
+    ) throws(SystemError) -> (pid: Int32, ending: ProcessEnding)? {
+        var status: CInt = 0
+        let found = try checked { unsafe waitpid(pid, &status, waiting ? 0 : WNOHANG) }
+        return found > 0 ? (found, ProcessEnding(waitStatus: status)) : nil
+    }
+
+    /// Returns the process group of a process, or -1; 0 stands for this process.
+    package static func group(of pid: Int32) -> Int32 { getpgid(pid) }
+
+    /// Returns the session of a process, or -1; 0 stands for this process.
+    package static func session(of pid: Int32) -> Int32 { getsid(pid) }
+
+    /// Starts a program with these descriptors and with the default handling of signals.
+    ///
+    /// It has a session of its own. With `sharesTerminal`, it is found in the search path, reads this
+    /// process's input, and gets the signals of this terminal. `resetting` are more signals whose
+    /// handling it must not inherit. `group` is the group of processes that it joins; 0 is a new one.
+    package static func spawn(
+        _ binary: String, _ arguments: [String], adding entries: [String] = [],
+        _ inherited: [(from: CInt, to: CInt)], sharesTerminal: Bool = false,
+        resetting more: [Signal] = [], group: Int32? = nil
+    ) throws(SystemError) -> Int32 {
+        #if canImport(Darwin)
+            var actions: posix_spawn_file_actions_t? = nil
+            var attributes: posix_spawnattr_t? = nil
+        #else
+            var actions = unsafe posix_spawn_file_actions_t()
+            var attributes = posix_spawnattr_t()
+        #endif
+        unsafe posix_spawn_file_actions_init(&actions)
+        unsafe posix_spawnattr_init(&attributes)
+        defer {
+            unsafe posix_spawn_file_actions_destroy(&actions)
+            unsafe posix_spawnattr_destroy(&attributes)
+        }
+        if !sharesTerminal {
+            unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        }
+        for (from, to) in inherited {
+            unsafe posix_spawn_file_actions_adddup2(&actions, from, to)
+        }
+        // The launcher ignores or blocks these signals to end a command cleanly. Its children must
+        // not.
+        var defaults = sigset_t()
+        unsafe sigemptyset(&defaults)
+        for signal in [.interrupt, .terminate, .brokenPipe] + more {
+ unsafe sigaddset(&defaults, signal.number)
+ }
+        unsafe posix_spawnattr_setsigdefault(&attributes, &defaults)
+        var blocked = sigset_t()
+        unsafe sigemptyset(&blocked)
+        unsafe posix_spawnattr_setsigmask(&attributes, &blocked)
+        if let group { unsafe posix_spawnattr_setpgroup(&attributes, group) }
+        // POSIX_SPAWN_SETPGROUP, SETSIGDEF and SETSIGMASK; and SETSID, which the headers hide.
+        let flags: Int16 = (group == nil ? 0 : 0x2) | 0xc
+        #if canImport(Darwin)
+            unsafe posix_spawnattr_setflags(&attributes, sharesTerminal ? flags : flags | 0x400)
+        #else
+            unsafe posix_spawnattr_setflags(&attributes, sharesTerminal ? flags : flags | 0x80)
+        #endif
+        // A server with a copy of the launcher's connections would keep the launcher's sessions alive.
+        for descriptor in Descriptor.inheritable { Descriptor.setInherited(false, descriptor) }
+        var words = unsafe ([binary] + arguments).map { unsafe strdup($0) } + [nil]
+        var environment = unsafe variables(adding: entries).map { unsafe strdup($0) } + [nil]
+        defer {
+            unsafe words.forEach { unsafe free($0) }
+            unsafe environment.forEach { unsafe free($0) }
+        }
+        var pid: pid_t = 0
+        var result: CInt = 0
+        for _ in 0..<100 {
+            result =
+                sharesTerminal
+                ? unsafe posix_spawnp(&pid, binary, &actions, &attributes, &words, &environment)
+                : unsafe posix_spawn(&pid, binary, &actions, &attributes, &words, &environment)
+            // A newly written program can still be open in a process that another thread is
+            // starting.
+            guard result == ETXTBSY else { break }
+            usleep(10_000)
+        }
+        if result == 0 { return pid }
+        guard result == ENOEXEC, sharesTerminal, binary != "/bin/sh" else { throw SystemError(result) }
+        // A script without '#!' is for the shell, as with `execvp`.
+        return try spawn(
+            "/bin/sh", ["-c", #"exec "$0" "$@""#, binary] + arguments, adding: entries, inherited,
+            sharesTerminal: true, resetting: more, group: group)
+    }
+
+    /// Returns the environment with these variables, as C strings.
+    private static func variables(adding entries: [String]) -> [[CChar]] {
+        let names = Set(entries.map { $0.prefix { $0 != "=" } })
+        return ProcessEnvironment.rawEntries.filter { !names.contains(text($0).prefix { $0 != "=" }) }
+            + entries.map { Array($0.utf8CString) }
+    }
+}

@@ -1,0 +1,187 @@
+// Blocking and non-blocking stream sockets, for code that has no event loop.
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Glibc)
+    import Glibc
+#else
+    import Musl
+#endif
+
+#if canImport(Glibc)
+    let streamSocket = CInt(SOCK_STREAM.rawValue)
+#else
+    let streamSocket = SOCK_STREAM
+#endif
+
+// Inside a namespace, its own members would hide these functions of the C library.
+private func systemBind(_ socket: CInt, _ address: NetworkAddress) -> CInt {
+    unsafe address.call { unsafe bind(socket, $0, $1) }
+}
+private func systemConnect(_ socket: CInt, _ address: NetworkAddress) -> CInt {
+    unsafe address.call { unsafe connect(socket, $0, $1) }
+}
+private func systemListen(_ socket: CInt, _ backlog: CInt) -> CInt { listen(socket, backlog) }
+private func systemAccept(_ socket: CInt) -> CInt { accept(socket, nil, nil) }
+
+/// An IPv4 or IPv6 address with a port.
+package struct NetworkAddress: Hashable, Sendable {
+    /// The address in the system's format.
+    let bytes: [UInt8]
+
+    package var isIPv6: Bool { bytes.count == MemoryLayout<sockaddr_in6>.size }
+
+    /// The bytes of the host: 4 or 16.
+    package var host: [UInt8] { Array(isIPv6 ? bytes[8..<24] : bytes[4..<8]) }
+
+    /// Returns the addresses of a host; none if its name is unknown.
+    package static func resolve(_ host: String, _ port: Int) -> [NetworkAddress] {
+        var hints = unsafe addrinfo()
+        unsafe hints.ai_socktype = streamSocket
+        var list: UnsafeMutablePointer<addrinfo>? = nil
+        guard unsafe getaddrinfo(host, String(port), &hints, &list) == 0 else { return [] }
+        defer { unsafe freeaddrinfo(list) }
+        var addresses: [NetworkAddress] = []
+        var next = unsafe list
+        while let info = unsafe next?.pointee {
+            let bytes = unsafe UnsafeRawBufferPointer(start: info.ai_addr, count: Int(info.ai_addrlen))
+            addresses.append(NetworkAddress(bytes: unsafe Array(bytes)))
+            unsafe next = info.ai_next
+        }
+        return addresses
+    }
+
+    @unsafe func call(_ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {
+        unsafe bytes.withUnsafeBytes { bytes in
+            guard let start = bytes.baseAddress else { return -1 }
+            return unsafe body(start.assumingMemoryBound(to: sockaddr.self), socklen_t(bytes.count))
+        }
+    }
+}
+
+/// Calls on stream sockets; programs that this process starts inherit none of them.
+package enum StreamSocket {
+    package enum Option: Sendable { case reuseAddress, reusePort }
+
+    /// Opens a socket for addresses of this kind.
+    package static func open(for address: NetworkAddress) throws(SystemError) -> CInt {
+        prepared(try checked { socket(address.isIPv6 ? AF_INET6 : AF_INET, streamSocket, 0) })
+    }
+
+    /// Returns two sockets that are connected with each other.
+    package static func makePair() throws(SystemError) -> (CInt, CInt) {
+        var pair: [CInt] = [-1, -1]
+        try checked { unsafe socketpair(AF_UNIX, streamSocket, 0, &pair) }
+        return (prepared(pair[0]), prepared(pair[1]))
+    }
+
+    private static func prepared(_ socket: CInt) -> CInt {
+        Descriptor.setInherited(false, socket)
+        #if canImport(Darwin)
+            set(SO_NOSIGPIPE, true, socket)
+        #endif
+        return socket
+    }
+
+    package static func set(_ option: Option, _ isSet: Bool, on socket: CInt) {
+        set(option == .reuseAddress ? SO_REUSEADDR : SO_REUSEPORT, isSet, socket)
+    }
+
+    private static func set(_ option: CInt, _ isSet: Bool, _ socket: CInt) {
+        var value: CInt = isSet ? 1 : 0
+        unsafe setsockopt(socket, SOL_SOCKET, option, &value, socklen_t(MemoryLayout<CInt>.size))
+    }
+
+    package static func bind(_ socket: CInt, to address: NetworkAddress) throws(SystemError) {
+        try checked { systemBind(socket, address) }
+    }
+
+    /// Returns the port that a socket is bound to.
+    package static func port(of socket: CInt) -> Int {
+        var address = sockaddr_in6()
+        var size = socklen_t(MemoryLayout<sockaddr_in6>.size)
+        _ = unsafe withUnsafeMutablePointer(to: &address) {
+            unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                unsafe getsockname(socket, $0, &size)
+            }
+        }
+        // Both kinds of addresses have the port at the same offset.
+        return Int(UInt16(bigEndian: address.sin6_port))
+    }
+
+    package static func listen(_ socket: CInt, backlog: CInt) throws(SystemError) {
+        try checked { systemListen(socket, backlog) }
+    }
+
+    /// Accepts a connection whose reads and writes block.
+    package static func accept(_ listener: CInt) throws(SystemError) -> CInt {
+        let socket = prepared(try checked { systemAccept(listener) })
+        Descriptor.setBlocking(true, socket)
+        return socket
+    }
+
+    /// Returns a non-blocking socket that connects in the background.
+    ///
+    /// When it can be written, `failure(of:)` has the result.
+    package static func beginConnect(to address: NetworkAddress) throws(SystemError) -> CInt {
+        let socket = try open(for: address)
+        Descriptor.setBlocking(false, socket)
+        if systemConnect(socket, address) == 0 || errno == EINPROGRESS { return socket }
+        defer { Descriptor.close(socket) }
+        throw .last
+    }
+
+    /// Returns why an attempt to connect has failed; nil if it has succeeded.
+    package static func failure(of socket: CInt) -> SystemError? {
+        var code: CInt = 0
+        var size = socklen_t(MemoryLayout<CInt>.size)
+        guard unsafe getsockopt(socket, SOL_SOCKET, SO_ERROR, &code, &size) == 0 else { return .last }
+        return code == 0 ? nil : SystemError(code)
+    }
+
+    /// Returns a connected, non-blocking socket.
+    package static func connect(
+        to address: NetworkAddress, seconds: Double
+    ) throws(SystemError) -> CInt {
+        let socket = try beginConnect(to: address)
+        let isLate = Descriptor.wait(toWrite: [socket], seconds: seconds).isEmpty
+        guard let error = isLate ? .timedOut : failure(of: socket) else { return socket }
+        Descriptor.close(socket)
+        throw error
+    }
+
+    /// Sends once, and returns the number of bytes that were taken; a closed peer raises no signal.
+    package static func sendSome(
+        _ bytes: ArraySlice<UInt8>, to socket: CInt
+    ) throws(SystemError) -> Int {
+        #if canImport(Darwin)
+            let flags: CInt = 0
+        #else
+            let flags = CInt(MSG_NOSIGNAL)
+        #endif
+        return try checked {
+            unsafe bytes.withUnsafeBytes { unsafe send(socket, $0.baseAddress, $0.count, flags) }
+        }
+    }
+
+    /// Sends all bytes, and leaves the socket non-blocking; false if that fails or takes too long.
+    package static func sendAll(_ bytes: [UInt8], to socket: CInt, seconds: Double) -> Bool {
+        let end = MonotonicClock.seconds() + seconds
+        Descriptor.setBlocking(false, socket)
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            do { rest = rest.dropFirst(try sendSome(rest, to: socket)) } catch {
+                let left = end - MonotonicClock.seconds()
+                guard error == .wouldBlock, left > 0 else { return false }
+                _ = Descriptor.wait(toWrite: [socket], seconds: left)
+            }
+        }
+        return true
+    }
+
+    /// Ends the receiving side; a listener stops listening, and on Linux keeps its port.
+    package static func stopReceiving(_ socket: CInt) { _ = shutdown(socket, CInt(SHUT_RD)) }
+
+    /// Tells the peer that no more bytes come.
+    package static func stopSending(_ socket: CInt) { _ = shutdown(socket, CInt(SHUT_WR)) }
+}
