@@ -68,7 +68,7 @@ reference: ## the interoperability tests held against Apache ZooKeeper itself, t
 
 conformance: build ## random programs compared with Apache ZooKeeper, request by request: SEEDS=1-40 OPERATIONS=5000
 	Tests/Interop/setup.sh
-	AVIARY_BIN=$${AVIARY_BIN:-$(AVIARY)} .build-interop/venv/bin/pytest Tests/Interop/test_conformance_live.py \
+	AVIARY_BIN=$${AVIARY_BIN:-$(AVIARY)} .build-interop/venv/bin/pytest Tests/Interop/server/test_conformance_live.py \
 	    --seeds $(SEEDS) --operations $(OPERATIONS) $(PYTEST)
 
 simulator: libyaml
@@ -92,7 +92,7 @@ torture: build ## real servers, killed, stopped, parted and damaged by SEED for 
 
 load: build ## many sessions, znodes and watches, and clients that behave badly, at real size
 	Tests/Interop/setup.sh
-	LOAD=real AVIARY_BIN=$(AVIARY) .build-interop/venv/bin/pytest Tests/Interop/test_load.py $(PYTEST)
+	LOAD=real AVIARY_BIN=$(AVIARY) .build-interop/venv/bin/pytest Tests/Interop/server/test_load.py $(PYTEST)
 
 simulator-with-mutants: libyaml
 	$(SIMULATOR) -Xswiftc -DMUTANTS --scratch-path .build/mutants

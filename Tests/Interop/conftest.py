@@ -15,10 +15,18 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent / "conformance"))
 if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
+# Pytest explains a failed `assert` only in modules that it rewrites.
+pytest.register_assert_rewrite("harness")
+
 from harness import clients, logs, places  # noqa: E402
+from harness.backups import backup  # noqa: E402, F401  (each F401 marks fixtures)
 from harness.budget import budget  # noqa: E402
 from harness.ensemble import Ensemble  # noqa: E402
+from harness.image import module_engine  # noqa: E402, F401
 from harness.server import Server  # noqa: E402
+from harness.services import machine  # noqa: E402, F401
+from harness.ssh import launcher, machines  # noqa: E402, F401
+from harness.swift_build import build  # noqa: E402, F401
 
 # Tests and servers share few processors. A leader that waits for one must not lose its followers, and with them the test's sessions.
 Server.OURS = {"aviary.leaderTimeoutMs": 3000}

@@ -94,13 +94,13 @@ reference_server() {
 }
 
 c_client() {
-    local binary=$tools/cclient source=Tests/Interop/clients/cclient.c
+    local binary=$tools/cclient source=Tests/Interop/harness/programs/cclient.c
     [ "$binary" -nt "$source" ] && return
     cc -O1 -Wall -DTHREADED -o "$binary" "$source" -lzookeeper_mt
 }
 
 curator_client() {
-    local classes=$tools/curator sources=Tests/Interop/clients
+    local classes=$tools/curator sources=Tests/Interop/harness/programs
     [ "$classes/CuratorSections.class" -nt $sources/CuratorSections.java ] &&
         [ "$classes/CuratorExchanges.class" -nt $sources/CuratorExchanges.java ] && return
     javac -d "$classes" -cp '/usr/share/java/*' $sources/Curator*.java

@@ -8,7 +8,7 @@ import AviaryClient
 
 /// The real server of the tests that need one, from environment variables.
 ///
-/// `Tests/Interop/test_swift_client.py` sets them. Without the address, such tests are skipped.
+/// `Tests/Interop/client/test_swift_client.py` sets them. Without the address, such tests are skipped.
 enum TestServer {
     /// The address of the server.
     static let plain = value("AVIARY_TEST_SERVER")

@@ -5,7 +5,7 @@ import Testing
 
 private let server = ProcessInfo.processInfo.environment["AVIARY_TEST_EXCHANGES"]
 
-/// The side of Swift in `Tests/Interop/test_exchanges.py`: it reads a task in each line, and prints its result.
+/// The side of Swift in `Tests/Interop/client/test_exchanges.py`: it reads a task in each line, and prints its result.
 @Test(.enabled(if: server != nil))
 func `recipes do what the partner of other libraries asks for`() async throws {
     var options = ZooKeeperClient.Options()

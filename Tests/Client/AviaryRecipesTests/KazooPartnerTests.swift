@@ -3,7 +3,7 @@ import AviaryRecipes
 import Foundation
 import Testing
 
-/// The server at which `Tests/Interop/test_recipe_limits.py` runs the other half, with kazoo.
+/// The server at which `Tests/Interop/client/test_recipe_limits.py` runs the other half, with kazoo.
 private let server = ProcessInfo.processInfo.environment["AVIARY_TEST_KAZOO"]
 
 @Test(.enabled(if: server != nil))

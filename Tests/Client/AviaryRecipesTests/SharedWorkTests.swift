@@ -3,7 +3,7 @@ import AviaryRecipes
 import Foundation
 import Testing
 
-/// The work that `Tests/Interop/test_recipes.py` asks for, in one line: the server, the path, the kind of
+/// The work that `Tests/Interop/client/test_recipes.py` asks for, in one line: the server, the path, the kind of
 /// the lock, how often to take it, and the file to write into.
 private let words: [String]? = ProcessInfo.processInfo.environment["AVIARY_TEST_WORK"]?
     .split(separator: " ").map(String.init)

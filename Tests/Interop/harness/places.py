@@ -5,6 +5,8 @@ import random
 import socket
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+INTEROP = ROOT / "Tests" / "Interop"
+TORTURE = ROOT / "Tests" / "Torture"
 TOOLS = ROOT / ".build-interop"
 CCLIENT = TOOLS / "cclient"
 CURATOR = TOOLS / "curator"

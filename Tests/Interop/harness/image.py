@@ -1,0 +1,26 @@
+"""One container engine and one image for all tests of a module."""
+import os
+
+import pytest
+
+from harness import engine as engines
+
+
+def say(line):
+    """Writes a line, such as a measured time, to standard error."""
+    os.write(2, f"\nimage: {line}\n".encode())
+
+
+@pytest.fixture(scope="module")
+def module_engine():
+    try:
+        found = engines.Engine()
+    except engines.NoEngine as error:
+        say(f"SKIPPED, {error}")
+        pytest.skip(str(error))
+    try:
+        with engines.folder() as folder:
+            found.image = os.environ.get("AVIARY_IMAGE") or found.build(folder)
+        yield found
+    finally:
+        found.close()

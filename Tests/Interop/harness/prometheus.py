@@ -1,0 +1,2 @@
+"""The settings of the Prometheus endpoint."""
+PROVIDER = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
