@@ -27,8 +27,8 @@ sys.path.insert(0, str(ROOT / "Tests" / "Interop"))
 from harness import places  # type: ignore[import-not-found]  # noqa: E402
 from harness.server import Server  # type: ignore[import-not-found]  # noqa: E402
 
-CORE = ROOT / "Sources" / "ServerCore"
-TREE = ROOT / "Sources" / "Tree"
+CORE = ROOT / "Sources" / "Server" / "ServerCore"
+TREE = ROOT / "Sources" / "Server" / "Tree"
 # What the rest of the server calls of these two parts.
 CALL = re.compile(r"\b(accounting\.|account(ForWords)?\(|choice\.|tracer\.|trace(Read|Write|WithoutTransaction|Handshake)\("
                   r"|checkCrowd\(|LargeZnodes\b|noteNewChildren|noteLargeData)")

@@ -10,7 +10,7 @@ import urllib.parse
 
 from harness import console_data, places
 
-SOURCES = places.ROOT / "Sources" / "ConsolePage"
+SOURCES = places.ROOT / "Sources" / "Server" / "ConsolePage"
 
 
 def page():
