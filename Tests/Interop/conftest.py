@@ -60,7 +60,9 @@ def choose(config, items):
     if part == "quick":
         wanted = [item for item in items if item not in long]
         missing = whole - {item.path for item in wanted}
-        if missing or stale and len(whole) > 40:
+        # Only a run of all folders can tell that a line matches no test.
+        all_folders = {path.parent for path in whole} == {path.parent for path in places.INTEROP.glob("*/test_*.py")}
+        if missing or stale and all_folders:
             raise pytest.UsageError(f"long.txt leaves no quick test of {sorted(map(str, missing))}, or names tests that are not there: {stale}")
     else:
         number, count = map(int, part.split("/"))
