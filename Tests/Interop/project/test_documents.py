@@ -164,7 +164,8 @@ def test_the_github_example_gives_servers_to_the_tests_of_an_application(tmp_pat
     run_github_example(tarball, tmp_path)
 
 
-@pytest.mark.parametrize("page", [*PAGES, *sorted((places.ROOT / "Documentation").glob("*/*.md"))], ids=lambda page: page.stem)
+@pytest.mark.parametrize("page", [*PAGES, *sorted((places.ROOT / "Documentation").glob("*/*.md")), places.ROOT / "CONTRIBUTING.md",
+                                  pytest.param(places.ROOT / "SECURITY.md", id="security-policy")], ids=lambda page: page.stem)
 def test_links_have_existing_targets(page):
     links = re.findall(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)", page.read_text())
     lost = []
