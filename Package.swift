@@ -17,7 +17,9 @@ func dependencies(_ names: [String]) -> [Target.Dependency] {
 func name(_ path: String) -> String { String(path.drop { $0 != "/" }.dropFirst()) }
 
 func module(_ path: String, _ uses: [String], exclude: [String] = []) -> Target {
-    .target(name: name(path), dependencies: dependencies(uses), path: "Sources/" + path, exclude: exclude)
+    .target(
+        name: name(path), dependencies: dependencies(uses), path: "Sources/" + path,
+        exclude: exclude)
 }
 
 func program(_ path: String, _ uses: [String]) -> Target {
@@ -25,7 +27,8 @@ func program(_ path: String, _ uses: [String]) -> Target {
 }
 
 func tests(_ path: String, _ uses: [String], exclude: [String] = []) -> Target {
-    .testTarget(name: name(path), dependencies: dependencies(uses), path: "Tests/" + path, exclude: exclude)
+    .testTarget(
+        name: name(path), dependencies: dependencies(uses), path: "Tests/" + path, exclude: exclude)
 }
 
 // The order of the targets shows the design: a target imports only targets that stand before it.
@@ -49,144 +52,322 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
     ],
     targets: [
-// MARK: Base: encodings, formats and the operating system
+        // MARK: Base: encodings, formats and the operating system
 
-// The encoding of all records
-module("Base/AviaryJute", []),
-// Deliberate bugs, for the mutation tests
-module("Base/AviaryMutants", []),
-// Checksums that need special instructions
-module("Base/CChecksum", []),
-// The call by which a process becomes the parent of orphans
-module("Base/CReaper", []),
-.systemLibrary(name: "CYAML", path: "Sources/Base/CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
-// A YAML tree in which every value knows its line
-module("Base/YAML", []),
-// The records of the protocol and of the files
-module("Base/AviaryRecords", []),
-// Logins with user and password, on both sides
-module("Base/AviaryDigestMD5", []),
-// JSON, tables and words for a shell
-module("Base/Formats", []),
-// Errors and messages in which proposed commands are values
-module("Base/Messages", []),
-// Files, sockets, processes, signals and clocks: the wrapper of the C library
-module("Base/SystemCalls", []),
+        // The encoding of all records
+        module("Base/AviaryJute", []),
+        // Deliberate bugs, for the mutation tests
+        module("Base/AviaryMutants", []),
+        // Checksums that need special instructions
+        module("Base/CChecksum", []),
+        // The call by which a process becomes the parent of orphans
+        module("Base/CReaper", []),
+        .systemLibrary(
+            name: "CYAML", path: "Sources/Base/CYAML", pkgConfig: "yaml-0.1",
+            providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
+        // A YAML tree in which every value knows its line
+        module("Base/YAML", ["CYAML"]),
+        // The records of the protocol and of the files
+        module("Base/AviaryRecords", ["AviaryJute"]),
+        // Logins with user and password, on both sides
+        module("Base/AviaryDigestMD5", ["AviaryJute", "Crypto"]),
+        // JSON, tables and words for a shell
+        module("Base/Formats", []),
+        // Errors and messages in which proposed commands are values
+        module("Base/Messages", []),
+        // Files, sockets, processes, signals and clocks: the wrapper of the C library
+        module("Base/SystemCalls", []),
 
-// MARK: Client: the library for applications
+        // MARK: Client: the library for applications
 
-// The part of the system's resolver that Swift does not offer
-.target(name: "AviaryResolver", path: "Sources/Client/AviaryResolver", linkerSettings: [.linkedLibrary("resolv", .when(platforms: [.macOS]))]),
-// Locks, elections and other recipes, as state machines without I/O
-module("Client/AviaryRecipeMachines", []),
-// Sessions, requests and watches
-module("Client/AviaryClient", []),
-// Recipes over the client library
-module("Client/AviaryRecipes", []),
+        // The part of the system's resolver that Swift does not offer
+        .target(
+            name: "AviaryResolver", path: "Sources/Client/AviaryResolver",
+            linkerSettings: [.linkedLibrary("resolv", .when(platforms: [.macOS]))]),
+        // Locks, elections and other recipes, as state machines without I/O
+        module("Client/AviaryRecipeMachines", ["AviaryJute", "AviaryMutants", "AviaryRecords"]),
+        // Sessions, requests and watches
+        module(
+            "Client/AviaryClient",
+            [
+                "AviaryDigestMD5", "AviaryJute", "AviaryRecords", "AviaryResolver", "DequeModule",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOSSL",
+            ]),
+        // Recipes over the client library
+        module(
+            "Client/AviaryRecipes",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+            ]),
 
-// MARK: Server: one server, and its files
+        // MARK: Server: one server, and its files
 
-// zoo.cfg and the list of members
-module("Server/Configuration", []),
-// Znodes, watches, ACLs and quotas
-module("Server/Tree", []),
-// The transaction log, snapshots and recovery
-module("Server/Storage", []),
-// Elections and the order of transactions, as state machines without I/O
-module("Server/Quorum", []),
-// All decisions of a server
-module("Server/ServerCore", []),
-// Keys, certificates and TLS, for servers and clients
-module("Server/Certificates", []),
-// The console's page, which only C can put into the program
-module("Server/ConsolePage", [], exclude: ["console.html", "console.css", "console.js", "script"]),
-// The state of a server, as it answers at its ports
-module("Server/ServerProbes", []),
-// Runs a server: sockets, threads and files
-module("Server/ServerDriver", []),
-// What the files of a server tell: transactions, snapshots, and the history of a znode
-module("Server/DataHistory", []),
-// What is left of an ensemble that has lost a majority of its disks
-module("Server/Salvage", []),
+        // zoo.cfg and the list of members
+        module("Server/Configuration", ["AviaryJute", "AviaryRecords", "Formats"]),
+        // Znodes, watches, ACLs and quotas
+        module("Server/Tree", ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum"]),
+        // The transaction log, snapshots and recovery
+        module("Server/Storage", ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum"]),
+        // Elections and the order of transactions, as state machines without I/O
+        module("Server/Quorum", ["AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration"]),
+        // All decisions of a server
+        module(
+            "Server/ServerCore",
+            [
+                "AviaryDigestMD5", "AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration",
+                "Crypto", "DequeModule", "Quorum", "Storage", "Tree",
+            ]),
+        // Keys, certificates and TLS, for servers and clients
+        module(
+            "Server/Certificates",
+            [
+                "AviaryRecords", "Configuration", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "X509",
+            ]),
+        // The console's page, which only C can put into the program
+        module(
+            "Server/ConsolePage", [],
+            exclude: ["console.html", "console.css", "console.js", "script"]),
+        // The state of a server, as it answers at its ports
+        module(
+            "Server/ServerProbes",
+            ["AviaryJute", "AviaryRecords", "Configuration", "Formats", "Storage", "SystemCalls"]),
+        // Runs a server: sockets, threads and files
+        module(
+            "Server/ServerDriver",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "CChecksum",
+                "Certificates", "Configuration", "ConsolePage", "Crypto", "Formats",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
+                "Quorum", "ServerCore", "ServerProbes", "Storage",
+            ]),
+        // What the files of a server tell: transactions, snapshots, and the history of a znode
+        module(
+            "Server/DataHistory",
+            ["AviaryJute", "AviaryRecords", "Formats", "ServerCore", "Storage", "Tree"]),
+        // What is left of an ensemble that has lost a majority of its disks
+        module(
+            "Server/Salvage",
+            ["AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration", "Storage"]),
 
-// MARK: Launcher: from a spec to running servers
+        // MARK: Launcher: from a spec to running servers
 
-// The planner: the next safe step of a change
-module("Launcher/EnsemblePlan", []),
-// The format of specs
-module("Launcher/Specs", []),
-// The files and processes of servers: on this machine, in containers and on other hosts
-module("Launcher/ServerHosts", []),
-// Ensembles that the launcher has started: their record, start, stop and status
-module("Launcher/Ensembles", []),
-// The runtimes that the reconciler drives
-module("Launcher/Runtimes", []),
+        // The planner: the next safe step of a change
+        module(
+            "Launcher/EnsemblePlan", ["AviaryJute", "AviaryRecords", "Configuration", "Formats"]),
+        // The format of specs
+        module(
+            "Launcher/Specs",
+            ["AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats", "YAML"]),
+        // The files and processes of servers: on this machine, in containers and on other hosts
+        module(
+            "Launcher/ServerHosts",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats",
+                "Messages", "ServerProbes", "Specs", "Storage", "SystemCalls",
+            ]),
+        // Ensembles that the launcher has started: their record, start, stop and status
+        module(
+            "Launcher/Ensembles",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
+                "Formats", "Messages", "ServerCore", "ServerHosts", "ServerProbes", "Specs",
+                "Storage", "SystemCalls",
+            ]),
+        // The runtimes that the reconciler drives
+        module(
+            "Launcher/Runtimes",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
+                "Ensembles", "Formats", "Messages", "ServerHosts", "ServerProbes", "Specs",
+                "Storage", "SystemCalls",
+            ]),
 
-// MARK: Operations: what operators do with an ensemble
+        // MARK: Operations: what operators do with an ensemble
 
-// The entrypoint of the container image: from environment variables to one server
-module("Operations/ContainerImage", []),
-// Specs from the configuration files of Apache ZooKeeper, or from a running ensemble
-module("Operations/SpecImport", []),
-// Running copies of an ensemble's history
-module("Operations/Backups", []),
-// Subtrees as files: export, comparison and import
-module("Operations/TreeFiles", []),
-// Servers that fail by plan, for `aviary test --chaos`
-module("Operations/Faults", []),
-// Files for other tools: Docker Compose, Kubernetes and systemd
-module("Operations/Manifests", []),
-// Finds what is wrong with an ensemble, and repairs what is safe
-module("Operations/EnsembleDoctor", []),
+        // The entrypoint of the container image: from environment variables to one server
+        module(
+            "Operations/ContainerImage",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "Messages", "ServerHosts",
+                "ServerProbes", "Specs", "SystemCalls",
+            ]),
+        // Specs from the configuration files of Apache ZooKeeper, or from a running ensemble
+        module(
+            "Operations/SpecImport",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
+                "Formats", "Messages", "ServerProbes", "Specs", "Storage",
+            ]),
+        // Running copies of an ensemble's history
+        module(
+            "Operations/Backups",
+            [
+                "AviaryJute", "AviaryRecords", "DataHistory", "EnsemblePlan", "Formats", "Messages",
+                "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "SystemCalls", "Tree",
+            ]),
+        // Subtrees as files: export, comparison and import
+        module(
+            "Operations/TreeFiles",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "DataHistory",
+                "EnsemblePlan", "Formats", "Messages", "ServerHosts", "ServerProbes", "Specs",
+                "Storage", "SystemCalls",
+            ]),
+        // Servers that fail by plan, for `aviary test --chaos`
+        module("Operations/Faults", ["AviaryRecords", "NIOCore", "NIOPosix", "ServerHosts"]),
+        // Files for other tools: Docker Compose, Kubernetes and systemd
+        module(
+            "Operations/Manifests",
+            [
+                "AviaryJute", "Configuration", "ContainerImage", "EnsemblePlan", "Ensembles",
+                "Formats", "Messages", "ServerHosts", "Specs",
+            ]),
+        // Finds what is wrong with an ensemble, and repairs what is safe
+        module(
+            "Operations/EnsembleDoctor",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
+                "Ensembles", "Formats", "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "SystemCalls",
+            ]),
 
-// MARK: CommandLine: arguments and output
+        // MARK: CommandLine: arguments and output
 
-// The commands of `aviary cli`
-module("CommandLine/InteractiveShell", []),
-// The subcommands of the program
-module("CommandLine/Commands", []),
-// `make` sets these variables. Other builds do not know their commit.
-.target(name: "CCommit", path: "Sources/CommandLine/CCommit", cSettings: ["AVIARY_COMMIT", "AVIARY_TAG"].compactMap { name in
-Context.environment[name].map { .define(name, to: "\"\($0)\"") }
-}),
-program("CommandLine/aviary", []),
+        // The commands of `aviary cli`
+        module(
+            "CommandLine/InteractiveShell",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "Storage",
+            ]),
+        // The subcommands of the program
+        module(
+            "CommandLine/Commands",
+            [
+                "ArgumentParser", "AviaryClient", "AviaryJute", "AviaryRecipes", "AviaryRecords",
+                "Backups", "CReaper", "Configuration", "ContainerImage", "DataHistory",
+                "EnsembleDoctor", "EnsemblePlan", "Ensembles", "Faults", "Formats",
+                "InteractiveShell", "Manifests", "Messages", "Runtimes", "Salvage", "ServerCore",
+                "ServerDriver", "ServerHosts", "ServerProbes", "SpecImport", "Specs", "Storage",
+                "SystemCalls", "TreeFiles",
+            ]),
+        // `make` sets these variables. Other builds do not know their commit.
+        .target(
+            name: "CCommit", path: "Sources/CommandLine/CCommit",
+            cSettings: ["AVIARY_COMMIT", "AVIARY_TAG"].compactMap { name in
+                Context.environment[name].map { .define(name, to: "\"\($0)\"") }
+            }),
+        program("CommandLine/aviary", ["ArgumentParser", "CCommit", "Commands"]),
 
-// MARK: Testing: the simulator and the fuzzer
+        // MARK: Testing: the simulator and the fuzzer
 
-// Ensembles from a seed, and the checkers that watch them
-module("Testing/Simulation", []),
-// Invalid input for every decoder
-module("Testing/Fuzzing", []),
-program("Testing/simulate", []),
-program("Testing/fuzz", []),
+        // Ensembles from a seed, and the checkers that watch them
+        module(
+            "Testing/Simulation",
+            [
+                "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "Configuration",
+                "DataHistory", "EnsemblePlan", "Quorum", "Salvage", "ServerCore", "Storage",
+            ]),
+        // Invalid input for every decoder
+        module(
+            "Testing/Fuzzing",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "Quorum", "ServerCore",
+                "Simulation", "Specs", "Storage", "YAML",
+            ]),
+        program("Testing/simulate", ["AviaryMutants", "Simulation", "Storage"]),
+        program("Testing/fuzz", ["Fuzzing"]),
 
-// MARK: Tests, in the same groups
+        // MARK: Tests, in the same groups
 
-// Rules for the sources themselves, such as the order of these targets
-.testTarget(name: "TidyTests", exclude: ["Interface.txt"]),
-tests("Base/FormatsTests", []),
-tests("Base/JuteTests", []),
-tests("Base/RecordsTests", []),
-tests("Base/YAMLTests", []),
-tests("Client/AviaryClientTests", []),
-tests("Client/AviaryRecipesTests", []),
-tests("Client/RecipeMachinesTests", []),
-tests("Server/CertificatesTests", []),
-tests("Server/ConfigurationTests", []),
-tests("Server/DataHistoryTests", []),
-tests("Server/QuorumTests", [], exclude: ["Scenarios"]),
-tests("Server/SalvageTests", []),
-tests("Server/ServerCoreTests", []),
-tests("Server/ServerDriverTests", []),
-tests("Server/StorageTests", []),
-tests("Server/TreeTests", []),
-tests("Launcher/LauncherTests", []),
-tests("Operations/BackupsTests", []),
-tests("Operations/OperationsTests", []),
-tests("CommandLine/CommandsTests", []),
-tests("CommandLine/InteractiveShellTests", []),
-tests("Testing/FuzzingTests", []),
-tests("Testing/SimulationTests", []),
+        // Rules for the sources themselves, such as the order of these targets
+        .testTarget(name: "TidyTests", exclude: ["Interface.txt"]),
+        tests("Base/FormatsTests", ["EnsemblePlan"]),
+        tests("Base/JuteTests", ["AviaryJute"]),
+        tests("Base/RecordsTests", ["AviaryJute", "AviaryRecords"]),
+        tests("Base/YAMLTests", ["YAML"]),
+        tests(
+            "Client/AviaryClientTests",
+            [
+                "AviaryClient", "AviaryDigestMD5", "AviaryJute", "AviaryRecords",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+            ]),
+        tests(
+            "Client/AviaryRecipesTests",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecipes",
+                "AviaryRecords", "NIOCore", "NIOPosix",
+            ]),
+        tests(
+            "Client/RecipeMachinesTests", ["AviaryJute", "AviaryRecipeMachines", "AviaryRecords"]),
+        tests(
+            "Server/CertificatesTests",
+            [
+                "AviaryRecords", "Certificates", "Configuration", "Crypto", "NIOCore", "NIOSSL",
+                "Simulation", "SwiftASN1", "X509",
+            ]),
+        tests("Server/ConfigurationTests", ["AviaryRecords", "Configuration"]),
+        tests(
+            "Server/DataHistoryTests",
+            ["AviaryJute", "AviaryRecords", "DataHistory", "Simulation", "Storage"]),
+        tests(
+            "Server/QuorumTests",
+            ["AviaryJute", "AviaryRecords", "Configuration", "Quorum", "Simulation"],
+            exclude: ["Scenarios"]),
+        tests(
+            "Server/SalvageTests",
+            ["AviaryJute", "AviaryRecords", "Salvage", "Simulation", "Storage"]),
+        tests(
+            "Server/ServerCoreTests",
+            [
+                "AviaryDigestMD5", "AviaryJute", "AviaryRecords", "Configuration", "Quorum",
+                "ServerCore", "Simulation", "Storage", "Tree",
+            ]),
+        tests(
+            "Server/ServerDriverTests",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL",
+                "ServerCore", "ServerDriver", "ServerProbes", "Simulation", "Storage",
+            ]),
+        tests("Server/StorageTests", ["AviaryJute", "AviaryRecords", "Simulation", "Storage"]),
+        tests("Server/TreeTests", ["AviaryJute", "AviaryRecords", "Tree"]),
+        tests(
+            "Launcher/LauncherTests",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Ensembles",
+                "Runtimes", "ServerHosts", "ServerProbes", "Specs", "Storage",
+            ]),
+        tests(
+            "Operations/BackupsTests",
+            [
+                "AviaryJute", "AviaryRecords", "Backups", "DataHistory", "ServerDriver",
+                "ServerHosts", "ServerProbes", "Simulation", "Specs", "Storage",
+            ]),
+        tests(
+            "Operations/OperationsTests",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "ContainerImage", "EnsembleDoctor",
+                "EnsemblePlan", "Ensembles", "Manifests", "ServerHosts", "ServerProbes",
+                "SpecImport", "Specs", "Storage", "TreeFiles",
+            ]),
+        tests(
+            "CommandLine/CommandsTests",
+            [
+                "ArgumentParser", "AviaryRecords", "Commands", "EnsembleDoctor", "EnsemblePlan",
+                "Ensembles", "Faults", "Runtimes", "ServerCore", "ServerHosts", "ServerProbes",
+                "Specs", "Storage",
+            ]),
+        tests(
+            "CommandLine/InteractiveShellTests",
+            ["AviaryClient", "AviaryJute", "AviaryRecords", "InteractiveShell", "Simulation"]),
+        tests("Testing/FuzzingTests", ["Fuzzing"]),
+        tests(
+            "Testing/SimulationTests",
+            ["AviaryJute", "AviaryMutants", "AviaryRecords", "Simulation", "Storage"]),
     ]
 )
 

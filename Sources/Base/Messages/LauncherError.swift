@@ -32,5 +32,10 @@ package struct LauncherError: Error, CustomStringConvertible, Sendable {
     /// The commands that the message proposes.
     package var remedies: [Remedy] { message.remedies }
 
+    package func adding(_ text: String) -> LauncherError {
+        let isEnded = !text.isEmpty && description.hasSuffix(".")
+        return LauncherError(code, message ++ Message(isEnded ? String(text.dropFirst()) : text))
+    }
+
     package var description: String { message.plainText }
 }

@@ -1,3 +1,8 @@
+/// Joins two messages.
+///
+/// Another overload of `+` would make the compiler many times slower in every sum of string literals.
+infix operator ++ : AdditionPrecedence
+
 /// Text for the user in which each proposed command stays a value.
 ///
 /// Write a command as `"Type: \(run: .apply, "--abandon")"`. Only the command line knows whether
@@ -33,7 +38,7 @@ package struct Message: Hashable, Sendable {
     /// The text for files and other processes: no command gets the name of an ensemble.
     package var plainText: String { text { $0.command() } }
 
-    package static func + (first: Message, second: Message) -> Message {
+    package static func ++ (first: Message, second: Message) -> Message {
         var sum = first
         for part in second.parts { sum.append(part) }
         return sum
@@ -59,9 +64,9 @@ extension Message: ExpressibleByStringInterpolation {
 
         package mutating func appendInterpolation<Value>(_ value: Value) {
             switch value {
-            case let part as Message: message = message + part
+            case let part as Message: message = message ++ part
             case let remedy as Remedy: message.append(.remedy(remedy))
-            case let error as LauncherError: message = message + error.message
+            case let error as LauncherError: message = message ++ error.message
             default: appendLiteral("\(value)")
             }
         }

@@ -1,7 +1,9 @@
 package import ArgumentParser
 import Configuration
+import Formats
 import ServerProbes
 import Specs
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

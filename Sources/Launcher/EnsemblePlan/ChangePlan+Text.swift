@@ -1,4 +1,6 @@
 import AviaryRecords
+import Configuration
+package import Formats
 
 // The formats of a plan: text for people, and JSON.
 

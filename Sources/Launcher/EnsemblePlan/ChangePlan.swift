@@ -1,4 +1,5 @@
 package import AviaryRecords
+package import Configuration
 
 /// The ordered steps from the observed state to the desired state.
 package struct ChangePlan: Equatable, Sendable {

@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Configuration
 
 // The servers that leave, change and move, their order, and the servers that are absent meanwhile.
 

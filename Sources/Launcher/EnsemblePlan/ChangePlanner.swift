@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Configuration
 
 /// The planner's decision about the next step.
 package enum ChangeDecision: Equatable, Sendable {

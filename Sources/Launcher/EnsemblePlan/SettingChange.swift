@@ -1,5 +1,7 @@
 // Changed settings as text: why a server restarts, and how a spec differs from the running servers.
 
+package import Formats
+
 /// A setting with its old and its new value.
 package struct SettingChange: Equatable, Sendable {
     /// A key of zoo.cfg, or `binary`, `roll`, `role`, `client port` and the like.

@@ -1,14 +1,16 @@
 // Carries out a change: observes the ensemble, decides on one step, performs it, and starts over.
 
 internal import AviaryClient
-package import Ensembles
 internal import AviaryRecords
 internal import Configuration
 package import EnsemblePlan
+package import Ensembles
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 package import Specs
 internal import Storage
+import SystemCalls
 
 /// Brings a running ensemble to its desired state.
 ///

@@ -1,3 +1,4 @@
+package import Configuration
 package import EnsemblePlan
 
 /// A progress report of a running change.

@@ -1,5 +1,6 @@
 // The result of a change as text for people.
 
+import Formats
 internal import Specs
 
 extension ProbeReport {

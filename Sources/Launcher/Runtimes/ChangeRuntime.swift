@@ -1,7 +1,8 @@
 internal import AviaryClient
-internal import Ensembles
 internal import AviaryRecords
 internal import EnsemblePlan
+internal import Ensembles
+import Messages
 internal import Specs
 
 /// The operations of a change that depend on who runs the servers.

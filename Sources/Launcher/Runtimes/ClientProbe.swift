@@ -1,13 +1,15 @@
 // A test client that writes during a change and measures what clients experience.
 
 internal import AviaryClient
-internal import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import EnsemblePlan
+internal import Ensembles
+import Formats
 internal import ServerProbes
 internal import Specs
 internal import Synchronization
+import SystemCalls
 
 /// The measurements of the test client.
 package struct ProbeReport: Equatable, Sendable {

@@ -2,9 +2,10 @@
 
 internal import AviaryRecords
 internal import EnsemblePlan
+package import Messages
 package import ServerHosts
 internal import ServerProbes
-package import Specs
+import Specs
 
 /// What the hosts say about a takeover before it begins.
 package struct TakeoverSurvey {

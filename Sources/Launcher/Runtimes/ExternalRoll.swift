@@ -1,12 +1,14 @@
 // A rolling restart of servers that another tool has started: the order, and how each one restarts.
 
-package import Ensembles
 import AviaryJute
 internal import AviaryRecords
 internal import EnsemblePlan
+package import Ensembles
+package import Messages
 package import ServerHosts
 package import ServerProbes
 package import Specs
+import SystemCalls
 
 /// Servers that restart one after the other.
 ///

@@ -2,14 +2,16 @@
 // supervisor.
 
 internal import AviaryClient
-internal import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import Ensembles
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
+import SystemCalls
 
 /// An ensemble in which the launcher changes only the members.
 ///

@@ -2,6 +2,7 @@
 
 internal import ServerProbes
 internal import Synchronization
+import SystemCalls
 
 /// Asks the servers until one of Aviary's leads, or until `end`.
 ///

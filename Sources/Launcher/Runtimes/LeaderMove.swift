@@ -1,13 +1,15 @@
 // Moves leadership to a named server, with a pause as short as possible.
 
 internal import AviaryClient
-package import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import EnsemblePlan
+package import Ensembles
+import Messages
 import ServerHosts
 internal import ServerProbes
 package import Specs
+import SystemCalls
 
 /// The result of a leader move.
 package struct LeaderMoveReport: Sendable {

@@ -1,11 +1,12 @@
 // Servers that the launcher runs: their files, their starts and stops, and the record.
 
 internal import AviaryClient
-internal import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import Ensembles
+import Messages
 internal import ServerHosts
 internal import Specs
 internal import Storage

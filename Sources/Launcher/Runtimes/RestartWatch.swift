@@ -2,6 +2,7 @@
 
 internal import ServerProbes
 internal import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,9 +1,11 @@
 // Allows one roll at a time, on this machine, of servers that another tool starts.
 
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -2,6 +2,7 @@
 
 internal import ServerHosts
 internal import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,3 +1,7 @@
+import Formats
+import Messages
+import Storage
+
 extension LauncherError {
     /// Converts any error.
     package init(describing error: any Error) {

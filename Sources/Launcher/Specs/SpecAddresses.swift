@@ -4,7 +4,8 @@
 // otherwise. An ensemble that is older than the key `listen` keeps listening at all its addresses.
 
 import AviaryJute
-package import AviaryRecords
+import AviaryRecords
+import Configuration
 
 extension EnsembleSpec {
     /// Returns the address from the key `listen`; nil if neither the server nor the ensemble has

@@ -2,6 +2,7 @@
 // character that only looks like a space.
 
 import Configuration
+import Formats
 
 /// Explains the mistakes in a text that should be a spec.
 package struct SpecMistakes {

@@ -1,6 +1,7 @@
 // Writes a spec as text, which SpecParser can read again.
 
-package import EnsemblePlan
+import EnsemblePlan
+package import Formats
 
 extension EnsembleSpec {
     /// The spec as YAML.
@@ -21,7 +22,7 @@ extension EnsembleSpec {
     package var json: JSONValue {
         var fields = [
             JSONValue.Field("version", .integer(1)), JSONValue.Field("ensemble", .string(name)),
-            JSONValue.Field("runtime", .string(runtime)),
+            JSONValue.Field("runtime", .string(runtime.rawValue)),
         ]
         if let image {
             fields.append(

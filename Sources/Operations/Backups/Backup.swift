@@ -1,9 +1,11 @@
 package import AviaryRecords
 internal import DataHistory
+import Messages
 package import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 /// Keeps a copy of an ensemble's history, with an observer of its own.
 package final class Backup {

@@ -1,5 +1,7 @@
 package import AviaryRecords
 internal import DataHistory
+import Formats
+import Messages
 internal import ServerHosts
 internal import Specs
 package import Storage

@@ -1,3 +1,4 @@
+import Formats
 internal import ServerHosts
 internal import Specs
 package import Storage

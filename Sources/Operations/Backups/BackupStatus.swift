@@ -1,8 +1,10 @@
 internal import DataHistory
 package import EnsemblePlan
+import Formats
 internal import ServerHosts
 internal import ServerProbes
 internal import Storage
+import SystemCalls
 
 /// How far a backup is, as its folder says.
 package struct BackupStatus: Equatable, Sendable {

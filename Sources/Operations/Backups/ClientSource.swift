@@ -1,4 +1,5 @@
 internal import EnsemblePlan
+import Formats
 internal import ServerProbes
 package import Storage
 

@@ -1,10 +1,12 @@
 internal import AviaryRecords
-internal import ServerDriver
 internal import Dispatch
+import Messages
+internal import ServerDriver
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Synchronization
+import SystemCalls
 
 /// The observer of servers in containers: it runs in a container beside them.
 ///

@@ -1,5 +1,6 @@
 internal import ServerHosts
 internal import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -5,6 +5,7 @@ internal import ServerHosts
 internal import ServerProbes
 internal import Storage
 internal import Synchronization
+import SystemCalls
 
 /// Keeps a command of the user supplied with the stream of a backup, on a thread of its own.
 final class StreamRun: Sendable {

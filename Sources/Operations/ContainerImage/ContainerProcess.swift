@@ -1,9 +1,11 @@
 // Finds the running server of this container among the processes. Only the server's own arguments
 // show which zoo.cfg it uses.
 
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 package import Specs
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

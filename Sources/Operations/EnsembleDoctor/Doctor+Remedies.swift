@@ -1,6 +1,7 @@
 // The commands that repair a finding.
 
 internal import EnsemblePlan
+import Formats
 internal import ServerHosts
 internal import Specs
 

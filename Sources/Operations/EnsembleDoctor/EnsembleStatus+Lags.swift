@@ -1,5 +1,6 @@
 internal import Ensembles
 internal import ServerProbes
+import SystemCalls
 
 // How far servers are behind the leader, also while the leader makes thousands of changes a second.
 

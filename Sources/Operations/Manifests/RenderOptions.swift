@@ -1,5 +1,6 @@
-internal import Ensembles
 internal import EnsemblePlan
+internal import Ensembles
+import Formats
 
 /// The settings of a rendering that are not in the spec.
 package struct RenderOptions: Sendable {

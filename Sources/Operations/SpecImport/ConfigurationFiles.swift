@@ -2,6 +2,8 @@
 
 internal import AviaryRecords
 internal import Configuration
+import Formats
+import Messages
 internal import Specs
 internal import Storage
 

@@ -4,6 +4,7 @@ internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+import Messages
 internal import Specs
 internal import Storage
 

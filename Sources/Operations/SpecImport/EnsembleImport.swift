@@ -4,6 +4,7 @@ package import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
+import Messages
 package import Specs
 
 /// A spec that describes an existing ensemble, with notes about settings that it cannot express.

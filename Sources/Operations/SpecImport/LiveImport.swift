@@ -6,6 +6,7 @@ internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+import Messages
 internal import ServerProbes
 internal import Specs
 

@@ -11,6 +11,7 @@
 
 package import AviaryJute
 package import AviaryRecords
+import Messages
 internal import Specs
 internal import Storage
 

@@ -1,6 +1,7 @@
 package import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
+import Messages
 internal import Specs
 
 /// A znode as the ensemble has it.

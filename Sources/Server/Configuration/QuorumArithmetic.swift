@@ -1,5 +1,7 @@
 // How many servers may still fail: an operator needs this number before stopping any server.
 
+package import Formats
+
 /// The arithmetic of a quorum, including groups and weights.
 package struct QuorumArithmetic: Equatable, Sendable {
     /// A participant.

@@ -3,7 +3,7 @@
 
 internal import AviaryJute
 package import AviaryRecords
-internal import EnsemblePlan
+import Formats
 package import Storage
 
 /// The connections of all recorded sessions.

@@ -2,7 +2,7 @@
 
 internal import AviaryJute
 package import AviaryRecords
-package import EnsemblePlan
+package import Formats
 
 /// A znode in a snapshot.
 package struct SnapshotZnode: Equatable, Sendable {

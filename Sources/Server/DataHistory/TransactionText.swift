@@ -2,7 +2,7 @@
 
 internal import AviaryJute
 package import AviaryRecords
-package import EnsemblePlan
+package import Formats
 internal import ServerCore
 
 /// The texts of this module.

@@ -3,7 +3,7 @@
 
 internal import AviaryJute
 package import AviaryRecords
-package import EnsemblePlan
+package import Formats
 
 /// The history of one path.
 package struct ZnodeHistory {

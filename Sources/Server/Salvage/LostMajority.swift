@@ -1,6 +1,6 @@
 import AviaryMutants
 package import AviaryRecords
-import EnsemblePlan
+import Configuration
 
 /// Decides with which history an ensemble continues after a majority of its disks is lost, and what
 /// that history may lack.

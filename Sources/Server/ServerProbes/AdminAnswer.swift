@@ -3,7 +3,7 @@
 // Apache ZooKeeper's servers, and those of earlier releases, do so while clients of this machine
 // use all connections that it may have.
 
-package import EnsemblePlan
+package import Formats
 
 /// The answers of a server's AdminServer, in the format of its client port.
 package struct AdminAnswer {

@@ -1,7 +1,6 @@
 internal import AviaryJute
 package import AviaryRecords
-internal import EnsemblePlan
-internal import Specs
+import Configuration
 
 /// The address at which a server listens for clients.
 package struct ServerPlace {

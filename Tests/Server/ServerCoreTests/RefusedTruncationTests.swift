@@ -5,7 +5,6 @@ import Testing
 import Tree
 
 @testable import ServerCore
-@testable import Simulation
 
 /// A leader orders a learner to truncate its log, but the learner's disk cannot go back that far.
 ///

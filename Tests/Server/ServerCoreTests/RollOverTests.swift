@@ -3,7 +3,6 @@ import AviaryRecords
 import Quorum
 import Testing
 
-@testable import Quorum
 @testable import ServerCore
 
 // The last zxid of an epoch: no write is lost, and the counter does not overflow into the epoch.

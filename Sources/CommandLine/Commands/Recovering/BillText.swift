@@ -1,6 +1,7 @@
 import AviaryRecords
 import DataHistory
 import EnsemblePlan
+import Formats
 import Salvage
 import Specs
 

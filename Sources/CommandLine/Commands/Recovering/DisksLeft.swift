@@ -1,5 +1,6 @@
 import AviaryRecords
 import DataHistory
+import Messages
 import Salvage
 import Storage
 
@@ -66,7 +67,7 @@ struct DisksLeft {
             guard let entry, let found = DisksLeft.entry(entry.zxid, in: newer), found != entry
             else { continue }
             throw LauncherError(
-.wrong,
+                .wrong,
                 "\(path) belongs to another ensemble: its transaction \(entry.zxid) is not that of "
                     + source.name)
         }

@@ -1,6 +1,8 @@
-import Ensembles
 import AviaryRecords
 import DataHistory
+import Ensembles
+import Formats
+import Messages
 import Salvage
 import ServerHosts
 import Specs
@@ -15,7 +17,7 @@ struct ExternalRecovery {
     init(_ servers: NamedServers, without lost: Set<ServerID>, command: String) throws {
         guard servers.members != nil else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "the data does not say which servers are members. Name the zoo.cfg of a server "
                     + "instead of its directory")
         }

@@ -1,6 +1,8 @@
-import Ensembles
 import AviaryRecords
 import DataHistory
+import Ensembles
+import Formats
+import Messages
 import Salvage
 import ServerHosts
 import ServerProbes

@@ -1,5 +1,6 @@
 import AviaryRecords
 import Configuration
+import Messages
 import Salvage
 import ServerProbes
 import Storage
@@ -56,7 +57,7 @@ struct NamedServers {
             let id = try? MyID.parse(text, file: file)
         else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "\(path) does not say which server it belongs to. Write the id of the server into "
                     + "\(file), or name its zoo.cfg")
         }

@@ -1,6 +1,7 @@
 import AviaryRecords
 import DataHistory
 import EnsemblePlan
+import Formats
 import Salvage
 
 /// What a recovery notes before it replaces the first data, in case it is interrupted.

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Messages
 import Salvage
 import Specs
 
@@ -37,12 +38,12 @@ struct RecoveryRefusal {
             return LauncherError(.misused, "--lost: \(named(servers)) no member of the ensemble")
         case .alive(let servers):
             return LauncherError(
-.misused,
+                .misused,
                 "--lost: \(named(servers)) not lost: something answers at the client port. Start the "
                     + "ensemble with the disks that are there")
         case .readable(let servers):
             return LauncherError(
-.misused,
+                .misused,
                 "--lost: \(named(servers)) not lost, because the data can be read. Leave it out")
         case .missing(let servers):
             return LauncherError(

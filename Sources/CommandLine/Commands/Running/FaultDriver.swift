@@ -1,9 +1,11 @@
 import Ensembles
 import Faults
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
 import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin
@@ -46,7 +48,7 @@ struct FaultDriver {
     ) throws {
         guard let countMax = ensemble.status().quorum.mayFail, countMax > 0 else {
             throw LauncherError(
-.misused,
+                .misused,
                 "--chaos needs at least three voting servers: a majority of them always works")
         }
         plan = FaultPlan(

@@ -1,6 +1,7 @@
 import CReaper
 import ServerHosts
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

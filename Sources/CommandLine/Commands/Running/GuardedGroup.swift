@@ -1,9 +1,11 @@
-import ServerDriver
 import Dispatch
+import Messages
+import ServerDriver
 import ServerHosts
 import ServerProbes
 import Specs
 import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

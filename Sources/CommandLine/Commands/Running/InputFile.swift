@@ -1,4 +1,6 @@
+import Messages
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

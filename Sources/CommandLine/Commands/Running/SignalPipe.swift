@@ -1,4 +1,5 @@
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,8 +1,9 @@
 import ArgumentParser
-import Ensembles
 import AviaryRecords
 import Backups
 import Configuration
+import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
@@ -151,7 +152,7 @@ struct BackupSource: ParsableArguments {
         }
         guard !members.members.isEmpty else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "\(path) belongs to a server that stands alone, and no observer can follow it. Copy "
                     + "its data directory instead: cp -a")
         }

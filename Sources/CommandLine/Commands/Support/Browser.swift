@@ -1,5 +1,6 @@
 import ServerHosts
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

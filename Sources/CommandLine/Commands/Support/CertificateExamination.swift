@@ -1,7 +1,8 @@
-import Ensembles
-import ServerDriver
 import Configuration
 import EnsembleDoctor
+import Ensembles
+import Messages
+import ServerDriver
 import ServerHosts
 import ServerProbes
 import Specs

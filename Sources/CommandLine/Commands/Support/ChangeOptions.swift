@@ -1,11 +1,14 @@
 import ArgumentParser
-import Ensembles
-import Runtimes
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
+import Runtimes
 import ServerHosts
 import ServerProbes
 import Specs
 import Storage
+import SystemCalls
 
 /// The options of all verbs that change a running ensemble.
 struct ChangeOptions: ParsableArguments {
@@ -57,7 +60,7 @@ struct ChangeOptions: ParsableArguments {
         guard found.isStopped else { return found.folder }
         let name = found.folder.name
         throw LauncherError(
-.unreachable,
+            .unreachable,
             "\(name) is stopped. Start it: aviary up --ensemble \(name)")
     }
 
@@ -71,7 +74,7 @@ struct ChangeOptions: ParsableArguments {
     static func refuse(_ credential: String?, for folder: EnsembleFolder) throws {
         guard credential != nil else { return }
         throw LauncherError(
-.misused,
+            .misused,
             "aviary started \(folder.name) and keeps its credential in \(folder.path)/operator: "
                 + "leave out --credential")
     }

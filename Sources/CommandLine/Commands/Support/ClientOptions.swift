@@ -1,8 +1,9 @@
 import ArgumentParser
 import AviaryClient
-import Ensembles
 import AviaryRecords
+import Ensembles
 import InteractiveShell
+import Messages
 import Specs
 
 /// The ensemble that a verb is a client of, and the user that it is there.
@@ -52,7 +53,7 @@ struct ClientOptions: ParsableArguments {
         let running = try folder.runningAddresses()
         guard !running.isEmpty else {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "\(folder.name) is stopped. Start it: 'aviary up --ensemble \(folder.name)'")
         }
         let places = try settings().tls == nil ? running : folder.secured(running)
@@ -140,7 +141,7 @@ struct ClientOptions: ParsableArguments {
         case .connectionLoss:
             let cause = error.cause.map { " (\($0))" } ?? ""
             return LauncherError(
-.unreachable,
+                .unreachable,
                 "no server answers at \(addresses)\(cause), or the ensemble has no majority. "
                     + "'aviary status' shows the ensembles of this machine, and -server HOST:PORT "
                     + "names others")

@@ -1,6 +1,8 @@
 import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin
@@ -22,7 +24,9 @@ enum ConsoleRelay {
         to port: Int, of server: Int, _ folder: EnsembleFolder, isOnlyForFindings: Bool = false
     ) throws -> Int {
         var ends: [CInt] = [-1, -1]
-        guard unsafe pipe(&ends) == 0 else { throw LauncherError("pipe: \(Platform.text(of: errno))") }
+        guard unsafe pipe(&ends) == 0 else {
+            throw LauncherError("pipe: \(Platform.text(of: errno))")
+        }
         _ = fcntl(ends[0], F_SETFD, FD_CLOEXEC)
         let home = folder.path.dropLast(folder.name.count + 1)
         var words = [
@@ -41,7 +45,7 @@ enum ConsoleRelay {
         guard let port = Int(answer) else {
             let reason = answer.hasPrefix("aviary: ") ? String(answer.dropFirst(8)) : answer
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 reason.isEmpty ? "the console cannot be reached within \(Int(patience)) s" : reason)
         }
         return port

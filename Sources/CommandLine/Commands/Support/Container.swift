@@ -1,10 +1,11 @@
 // The container as this process finds it, and the steps that carry out a plan.
 
 import ArgumentParser
-import ServerDriver
-import InteractiveShell
 import Configuration
 import ContainerImage
+import InteractiveShell
+import Messages
+import ServerDriver
 import ServerProbes
 import Storage
 
@@ -162,7 +163,7 @@ enum Container {
     private static func checkPlace(_ variables: [String: String]) throws {
         guard !isContainer, variables["ZOO_DATA_DIR"] == nil else { return }
         throw LauncherError(
-.misused,
+            .misused,
             "this is not a container, and 'aviary entrypoint' would create /data, /datalog and "
                 + "/conf here. 'aviary up' starts an ensemble on this machine. To store the data "
                 + "elsewhere, set ZOO_DATA_DIR")

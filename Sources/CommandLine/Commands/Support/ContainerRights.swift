@@ -1,6 +1,7 @@
 // The owner of a container's folders, and the user that its server runs as. If the image has a user
 // for it, the server never runs as root.
 
+import Messages
 import Storage
 
 #if canImport(Darwin)

@@ -2,6 +2,7 @@
 // ten libraries into the image.
 
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

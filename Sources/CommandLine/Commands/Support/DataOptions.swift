@@ -1,8 +1,9 @@
 import ArgumentParser
-import Ensembles
 import AviaryRecords
 import Configuration
 import DataHistory
+import Ensembles
+import Messages
 import ServerHosts
 import Specs
 import Storage
@@ -50,7 +51,7 @@ struct DataOptions: ParsableArguments {
         }
         guard let best else {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "no server of \(found.folder.name) has data that can be read here. Name its "
                     + "directory: --data DIR")
         }

@@ -1,5 +1,6 @@
-import Ensembles
 import Configuration
+import Ensembles
+import Messages
 import Runtimes
 import Specs
 import Storage
@@ -65,12 +66,12 @@ struct DesiredStateSource {
         if let text, ChangePlanFile.isPlanFile(text) {
             guard let file = ChangePlanFile(text) else {
                 throw LauncherError(
-.wrong,
+                    .wrong,
                     "\(path) is a damaged plan; 'aviary plan SPEC --out \(path)' writes a new one")
             }
             if let name = options.ensemble.name, name != file.ensemble {
                 throw LauncherError(
-.misused,
+                    .misused,
                     "\(path) is a plan for ensemble \(file.ensemble), not for \(name). Make a new "
                         + "one: 'aviary plan SPEC --ensemble \(name) --out FILE'")
             }
@@ -219,7 +220,7 @@ extension EnsembleHome {
         do { return try find(name) } catch {
             guard error.code == .unreachable else { throw error }
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "there is no ensemble \(name) yet. To start it with this spec: aviary up \(spec)")
         }
     }
@@ -239,7 +240,7 @@ extension ChangeOptions {
             found = try AtomicFile.read(credential, in: POSIXFileSystem())
         } catch {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "the credential \(credential) \(error.message). \(form); 'ls -ld \(credential)' shows "
                     + "what it is")
         }
@@ -249,7 +250,7 @@ extension ChangeOptions {
         let line = FileText.decode(bytes).prefix { $0 != "\n" }
         guard line.contains(":") else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "the first line of \(credential) is not user:password. \(form)")
         }
         return String(line)

@@ -1,6 +1,7 @@
 // Connections for the small programs of the image: `nc` and `curl`.
 
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import Specs
 import Storage
 
@@ -46,7 +48,7 @@ struct EnsembleOptions: ParsableArguments {
         CommandHints.concern(folder.name, in: place.home)
         guard let spec = try folder.load() else {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "the ensemble \(folder.name) no longer exists in \(folder.path). 'aviary ls' lists "
                     + "all ensembles")
         }

@@ -1,4 +1,5 @@
 import AviaryClient
+import Messages
 import ServerProbes
 import SpecImport
 import Storage

@@ -1,5 +1,6 @@
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
 
 #if canImport(Darwin)
     import Darwin

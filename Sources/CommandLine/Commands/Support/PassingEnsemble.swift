@@ -1,8 +1,10 @@
 import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
 import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Ensembles
+import Messages
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,8 +1,11 @@
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
+import SystemCalls
 
 /// Waits until started servers are ready, or reports why they are not.
 struct Readiness {
@@ -36,7 +39,7 @@ struct Readiness {
         if !isReady, interruption.hasCome {
             _ = try? ensemble.stop(started)
             throw LauncherError(
-.interrupted,
+                .interrupted,
                 "interrupted. The started servers were stopped again. To start them: 'aviary up'")
         }
         if isReady { return show(status, output) }
@@ -103,7 +106,7 @@ struct Readiness {
         let missing = status.missing ?? "a server is late"
         if !isDetached { _ = try? ensemble.stop(started) }
         return LauncherError(
-.unreachable,
+            .unreachable,
             "\(status.name) is not ready after \(Int(seconds)) s: \(missing). "
                 + (isDetached
                     ? "Its servers still run: 'aviary wait' waits longer, 'aviary down' stops them"

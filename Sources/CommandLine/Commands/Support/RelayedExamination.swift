@@ -1,10 +1,11 @@
+import Dispatch
 import Ensembles
 import ServerDriver
-import Dispatch
 import ServerHosts
 import ServerProbes
 import Specs
 import Synchronization
+import SystemCalls
 
 /// Lets the doctor examine an ensemble in containers or on other hosts, and tells its console the findings.
 ///

@@ -1,7 +1,8 @@
-import Ensembles
 import AviaryRecords
 import Backups
 import DataHistory
+import Ensembles
+import Messages
 import ServerHosts
 import Specs
 import Storage
@@ -58,7 +59,8 @@ struct RestoreSource {
                 let source = try read()
                 if !source.isForeign(to: found.folder) { sources.append(source) }
             } catch {
-                problems.append("\n  \(name): \(LauncherError(forUser: error)?.description ?? "\(error)")")
+                problems.append(
+                    "\n  \(name): \(LauncherError(forUser: error)?.description ?? "\(error)")")
             }
         }
         for files in found.servers where files.site.problem == nil {

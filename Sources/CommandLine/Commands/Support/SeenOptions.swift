@@ -1,7 +1,8 @@
 import ArgumentParser
-import Ensembles
 import AviaryRecords
 import DataHistory
+import Ensembles
+import Messages
 
 /// The option with which a user names a zxid that the files do not show.
 struct SeenOptions: ParsableArguments {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Messages
 import Specs
 
 /// A server id, or the spec of servers that aviary does not start.
@@ -39,12 +40,12 @@ extension SpecFile {
         let spec = try read(path)
         guard spec.runtime == .external else {
             return LauncherError(
-.misused,
+                .misused,
                 "\(verb) takes the name of an ensemble, not a spec: type --ensemble \(spec.name) "
                     + "instead of \(path). To apply the spec: 'aviary apply \(path)'")
         }
         return LauncherError(
-.misused,
+            .misused,
             "aviary does not start the servers of \(spec.name) (runtime external). Edit 'servers' in "
                 + "\(path). Then 'aviary plan \(path)' shows the steps, and 'aviary apply \(path) "
                 + "--credential FILE' carries them out")

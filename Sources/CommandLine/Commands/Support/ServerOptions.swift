@@ -1,6 +1,8 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import ServerHosts
 import Specs
 
@@ -82,7 +84,7 @@ extension ManagedEnsemble {
         for id in unknown {
             guard let place = folder.formerPlace(of: id) else { continue }
             throw LauncherError(
-.misused,
+                .misused,
                 "server \(id) was removed from \(folder.name) permanently. Its files are in "
                     + "\(place). 'aviary add --ensemble \(folder.name)' starts a new server with a "
                     + "new id")
@@ -90,7 +92,7 @@ extension ManagedEnsemble {
         guard unknown.isEmpty else {
             let names = unknown.map(String.init).joined(separator: ", ")
             throw LauncherError(
-.misused,
+                .misused,
                 "there is no server \(names) in \(folder.name), only "
                     + known.map(String.init).joined(separator: ", ")
                     + "; 'aviary status' shows them")

@@ -1,7 +1,8 @@
-import ServerDriver
 import Configuration
-import Runtimes
 import EnsemblePlan
+import Formats
+import Runtimes
+import ServerDriver
 import ServerHosts
 import ServerProbes
 import Specs

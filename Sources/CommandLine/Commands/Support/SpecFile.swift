@@ -1,4 +1,6 @@
 import Configuration
+import Formats
+import Messages
 import Specs
 import Storage
 
@@ -23,7 +25,7 @@ enum SpecFile {
         let errors = problems.filter { $0.severity == .error }
         guard errors.isEmpty, let spec else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); 'aviary schema' "
                     + "prints the format of a spec")
         }
@@ -36,14 +38,14 @@ enum SpecFile {
             found = try AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: sizeMax + 1)
         } catch {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "the spec \(path) \(error.message). It must be a YAML file that you may read. Look at "
                     + "it: ls -ld \(ShellWord.quoted(path))")
         }
         guard let found else {
             let isName = SpecParser.isName(path) && !path.contains(".")
             throw LauncherError(
-.wrong,
+                .wrong,
                 "there is no file \(path). "
                     + (isName ? "To name an ensemble: --ensemble \(path). " : "")
                     + "To start three servers without a file: aviary up. To see the format of a "
@@ -51,7 +53,7 @@ enum SpecFile {
         }
         guard found.count <= sizeMax else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "\(path) is larger than \(sizeMax >> 20) MiB, the limit for a spec")
         }
         return found

@@ -2,6 +2,7 @@ import ArgumentParser
 import Ensembles
 import ServerProbes
 import Specs
+import SystemCalls
 
 /// The source of a status: an ensemble of this machine, or servers that aviary did not start.
 struct StatusSource {

@@ -1,7 +1,9 @@
 import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
+import SystemCalls
 
 /// Runs an ensemble in the foreground: shows logs, restarts ended servers, and stops all at the
 /// end.
@@ -56,7 +58,7 @@ struct Supervisor {
             }
         } catch {
             throw LauncherError(
-LauncherError(forUser: error)?.code ?? .failed,
+                LauncherError(forUser: error)?.code ?? .failed,
                 "some servers may still run: "
                     + "\(LauncherError(describing: error)). 'aviary "
                     + "status' shows them, 'aviary down' stops them")

@@ -1,8 +1,9 @@
 // What the commands share that work on whole subtrees of a running ensemble.
 
 import AviaryClient
-import Ensembles
 import AviaryRecords
+import Ensembles
+import Messages
 import Specs
 import TreeFiles
 
@@ -46,7 +47,7 @@ extension ClientOptions {
         let cause = explained(unfinished.cause, addresses)
         let complaint = LauncherError(forUser: cause) ?? LauncherError(String(describing: cause))
         return LauncherError(
-complaint.code,
+            complaint.code,
             "\(complaint)\n\(unfinished.state). Repeat the command, and it does the rest")
     }
 }

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Runtimes
 import EnsemblePlan
+import Formats
+import Messages
+import Runtimes
 import Specs
 
 /// The verb `aviary apply [SPEC|FILE]`.
@@ -83,7 +85,7 @@ struct ApplyCommand: AsyncParsableCommand {
         let applier = try source.applier(ChangeApplier.Settings())
         guard let plan = try await applier.plan() else {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "\(source.name) has no leader, so aviary cannot check whether the plan still fits: "
                     + source.remedy)
         }

@@ -1,12 +1,15 @@
 import ArgumentParser
-import Ensembles
-import ServerDriver
 import Backups
+import Ensembles
+import Formats
+import Messages
+import ServerDriver
 import ServerHosts
 import ServerProbes
 import Specs
 import Storage
 import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

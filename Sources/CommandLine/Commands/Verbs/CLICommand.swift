@@ -1,9 +1,12 @@
 import ArgumentParser
+import Configuration
 import Ensembles
-import ServerDriver
 import InteractiveShell
+import Messages
+import ServerDriver
 import ServerProbes
 import Specs
+import SystemCalls
 
 /// The verb `cli`.
 struct CLICommand: AsyncParsableCommand {
@@ -54,7 +57,7 @@ struct CLICommand: AsyncParsableCommand {
             MonotonicClock.sleep(milliseconds: 100)
         }
         throw LauncherError(
-.unreachable,
+            .unreachable,
             "\(folder.name) is stopped. Start it: aviary up --ensemble \(folder.name)")
     }
 }
@@ -72,7 +75,7 @@ extension EnsembleFolder {
         }
         guard secured.isEmpty else { return secured }
         throw LauncherError(
-.misused,
+            .misused,
             "\(name) has no port for TLS (secureClient in its spec). Name one with -server, or leave "
                 + "out -client-configuration.")
     }

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
@@ -32,7 +34,7 @@ struct ConsoleCommand: ParsableCommand {
             let status = found.status()
             guard status.servers.contains(where: { $0.mode != nil || $0.pid != nil }) else {
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "\(found.folder.name) is stopped. Start it: aviary up --ensemble "
                         + "\(found.folder.name)")
             }
@@ -40,7 +42,7 @@ struct ConsoleCommand: ParsableCommand {
                 let address = place.address
             else {
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "no running server of \(found.folder.name) has a console. It needs an admin port "
                         + "that no other program has, and no aviary.console=off: aviary logs "
                         + "--ensemble \(found.folder.name)")
@@ -76,7 +78,7 @@ struct ConsoleCommand: ParsableCommand {
                 host: server?.clientHost ?? server?.host ?? "HOST",
                 port: server?.ports.admin ?? 8080)
             throw LauncherError(
-.misused,
+                .misused,
                 "aviary did not start the servers of \(source.name), so it cannot sign you in. A "
                     + "server of Aviary has its console at its admin port, such as "
                     + "http://\(place.text)/console")

@@ -1,9 +1,11 @@
 import ArgumentParser
 import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
 import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin
@@ -67,7 +69,7 @@ struct ConsoleRelayCommand: ParsableCommand {
         }
         if let problem = relay.problem {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "the console of server \(server) cannot be reached: \(problem)")
         }
         return relay
@@ -80,7 +82,7 @@ struct ConsoleRelayCommand: ParsableCommand {
             MonotonicClock.sleep(milliseconds: 50)
         }
         throw LauncherError(
-.unreachable,
+            .unreachable,
             "another 'aviary console' has not reached the server within 10 s")
     }
 

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import Specs
 
 /// The verb `aviary down [--purge]`.
@@ -89,7 +91,7 @@ extension ManagedEnsemble {
         progress.finish()
         if interruption.hasCome {
             throw LauncherError(
-.interrupted,
+                .interrupted,
                 "interrupted while stopping; 'aviary status' shows which servers run")
         }
         return stopped

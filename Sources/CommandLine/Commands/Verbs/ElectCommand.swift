@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryRecipes
+import Messages
 
 /// The verb `aviary elect NAME -- COMMAND`.
 struct ElectCommand: AsyncParsableCommand {
@@ -63,7 +64,8 @@ struct ElectCommand: AsyncParsableCommand {
                 if !stop.isSet { note(ending) }
             } catch {
                 if stop.isSet { break }
-                guard let complaint = LauncherError(forUser: error), complaint.code == .unreachable else {
+                guard let complaint = LauncherError(forUser: error), complaint.code == .unreachable
+                else {
                     throw error
                 }
                 Program.note("aviary: \(complaint)")

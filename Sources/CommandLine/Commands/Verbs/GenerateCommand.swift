@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
+import Formats
 import ServerHosts
 import Specs
 import Storage

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Runtimes
 import EnsemblePlan
+import Formats
+import Messages
+import Runtimes
 import Specs
 
 /// The verb `aviary leader [move ID]`.
@@ -29,7 +31,7 @@ struct LeaderShowCommand: ParsableCommand {
             let found = try StatusSource(spec, ensemble)
             guard let leader = found.look().leader else {
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "\(found.name) has no leader. 'aviary status\(spec.map { " \($0)" } ?? "")' shows "
                         + "which servers are missing")
             }
@@ -78,7 +80,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
                 progress.finish()
                 Program.note(interrupted.probe.summary)
                 throw LauncherError(
-.interrupted,
+                    .interrupted,
                     "interrupted before server \(id) became the leader. All servers have the roles "
                         + "they had. To continue, run the same command again")
             } catch {

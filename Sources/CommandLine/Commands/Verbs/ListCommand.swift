@@ -1,6 +1,7 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
 import ServerHosts
 import Specs
 

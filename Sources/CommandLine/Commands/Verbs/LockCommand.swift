@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryClient
 import AviaryRecipes
+import Messages
 
 /// The verb `aviary lock NAME [--shared] [--wait 10s] -- COMMAND`.
 struct LockCommand: AsyncParsableCommand {
@@ -80,7 +81,7 @@ struct LockCommand: AsyncParsableCommand {
                 let holder = (try? await lock.contenders())?.first { $0.isHolder }?.identity ?? ""
                 let who = holder.isEmpty ? "another program" : holder
                 throw LauncherError(
-.interrupted,
+                    .interrupted,
                     "\(who) has the lock \(name), so the command was not started")
             }
         } end: { ending in
@@ -91,7 +92,7 @@ struct LockCommand: AsyncParsableCommand {
         }
         if let loss = ending.loss {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "the lock \(name) was lost, so the command was ended: \(loss.message)")
         }
         guard let code = ending.code else { throw LeasedCommand.interruption }
@@ -101,7 +102,7 @@ struct LockCommand: AsyncParsableCommand {
 
 extension LeasedCommand {
     static let interruption = LauncherError(
-.interrupted,
+        .interrupted,
         "interrupted, and the command was not started")
 
     /// Returns what a failed attempt to get a lease means for the user.

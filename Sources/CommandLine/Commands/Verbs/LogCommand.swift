@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryRecords
 import DataHistory
+import Messages
 import Storage
 
 /// The verb `aviary log [--data PATH] [--from …] [--to …] [--path ZNODE] [--json]`.
@@ -31,7 +32,8 @@ struct LogCommand: ParsableCommand {
         try Program.run {
             let parts = try data.parts()
             guard parts.places.contains(where: { !$0.logs.isEmpty }) else {
-                throw LauncherError(.failed, "there is no log here, only a snapshot: aviary snapshot")
+                throw LauncherError(
+                    .failed, "there is no log here, only a snapshot: aviary snapshot")
             }
             let wanted = path.map { Path($0) }
             lazy var clients = data.clients(of: parts)

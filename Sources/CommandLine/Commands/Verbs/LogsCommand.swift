@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
+import Messages
 import ServerHosts
 import Specs
 
@@ -59,7 +60,7 @@ struct LogsCommand: ParsableCommand {
             let unreachable = found.unreachable(among: chosen.map(\.server.id))
             guard unreachable.isEmpty else {
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "some logs could not be read:\n  " + unreachable.joined(separator: "\n  "))
             }
         }

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Runtimes
 import EnsemblePlan
+import Messages
+import Runtimes
 import ServerHosts
 import Specs
 import Storage
@@ -34,13 +35,13 @@ struct PlanCommand: AsyncParsableCommand {
             let name = source.name
             guard let plan = try await applier.plan() else {
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "\(name) has no leader, so its members cannot be read: \(source.remedy)")
             }
             if let out {
                 guard source.isLocal else {
                     throw LauncherError(
-.misused,
+                        .misused,
                         "--out is only for ensembles that aviary started. Use the spec instead: "
                             + "'aviary apply SPEC'")
                 }

@@ -1,11 +1,14 @@
 import ArgumentParser
-import Ensembles
 import AviaryRecords
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import Salvage
 import ServerHosts
 import ServerProbes
 import Specs
+import SystemCalls
 
 /// The verb `aviary recover --lost ID,ID… [--plan]`.
 struct RecoverCommand: ParsableCommand {
@@ -155,7 +158,7 @@ struct RecoverCommand: ParsableCommand {
         noteLost(found, next)
         guard isReady else {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "\(name) has its new data, but is not ready after \(Int(timeout)) s: "
                     + "\(status.missing ?? "a server is late"). Its servers still run: 'aviary "
                     + "wait' waits longer, 'aviary logs' shows why")

@@ -1,9 +1,11 @@
 import ArgumentParser
 import AviaryClient
-import Ensembles
 import AviaryRecords
 import DataHistory
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import ServerHosts
 import Specs
 import Storage
@@ -210,7 +212,7 @@ struct RestoreCommand: AsyncParsableCommand {
             try found.folder.requireRecovered()
             guard found.isStopped else {
                 throw LauncherError(
-.failed,
+                    .failed,
                     "\(name) runs. Stop it first: aviary down --ensemble \(name). Or restore into new "
                         + "directories: --into DIR")
             }
@@ -260,7 +262,7 @@ extension RestoreCommand {
         try await client.perform { session, chroot in
             guard chroot.absolute("/") == "/" else {
                 throw LauncherError(
-.misused,
+                    .misused,
                     "leave out the path after --server: --path is the whole path")
             }
             let source = try find()

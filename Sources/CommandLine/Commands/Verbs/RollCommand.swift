@@ -1,4 +1,6 @@
 import ArgumentParser
+import Formats
+import Messages
 import Runtimes
 import Specs
 
@@ -73,19 +75,19 @@ struct RollCommand: AsyncParsableCommand {
             let isDocker = desired.spec.runtime == .docker
             if isDocker ? binary != nil : image != nil {
                 throw LauncherError(
-.misused,
+                    .misused,
                     "the servers of \(folder.name) start from "
                         + (isDocker ? "an image: --image NAME" : "a program: --binary PATH"))
             }
             if restart != nil {
                 throw LauncherError(
-.misused,
+                    .misused,
                     "aviary restarts the servers of \(folder.name) itself: leave --restart out")
             }
             let path = binary.map { Program.absolute($0) }
             if let path, !Program.isExecutable(path) {
                 throw LauncherError(
-.misused,
+                    .misused,
                     "\(path) cannot be executed. To see why: ls -l \(path)")
             }
             try desired.roll(ids, binary: path ?? image, mark: RollCommand.mark())
@@ -96,7 +98,7 @@ struct RollCommand: AsyncParsableCommand {
     private func rollExternal(_ spec: EnsembleSpec, _ path: String) async throws {
         if binary != nil || image != nil {
             throw LauncherError(
-.misused,
+                .misused,
                 "aviary did not start the servers of \(spec.name). Install the new program on their hosts, "
                     + "then restart each server: --restart COMMAND")
         }
@@ -107,7 +109,7 @@ struct RollCommand: AsyncParsableCommand {
             means = .person
         } else {
             throw LauncherError(
-.misused,
+                .misused,
                 "aviary did not start the servers of \(spec.name). Name the command that restarts one: "
                     + "aviary roll \(path) --restart 'ssh \"$AVIARY_HOST\" systemctl restart "
                     + "zookeeper'. Or run the command in a terminal without --restart, and restart "

@@ -2,6 +2,8 @@ import ArgumentParser
 import AviaryRecords
 import DataHistory
 import EnsemblePlan
+import Formats
+import Messages
 import Storage
 
 /// The verb `aviary snapshot [--data PATH] [--path ZNODE] [--json]`.

@@ -1,12 +1,15 @@
 import ArgumentParser
-import ServerDriver
-import Runtimes
 import EnsemblePlan
+import Formats
+import Messages
+import Runtimes
+import ServerDriver
 import ServerHosts
 import ServerProbes
 import SpecImport
 import Specs
 import Storage
+import SystemCalls
 
 /// The verb `aviary takeover HOST:PORT,…|ZOO_CFG…|SPEC [--back] [--services | --switch COMMAND]`.
 struct TakeoverCommand: AsyncParsableCommand {
@@ -103,7 +106,7 @@ struct TakeoverCommand: AsyncParsableCommand {
             func planned() async throws -> ChangePlan {
                 if let plan = try await applier(ChangeApplier.Settings()).plan() { return plan }
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "\(spec.name) has no leader, or its servers do not answer to srvr: add it to their "
                         + "4lw.commands.whitelist")
             }
@@ -176,7 +179,7 @@ struct TakeoverCommand: AsyncParsableCommand {
                     + "and start its servers with their old zoo.cfg files"
                 : "There is nothing to replace"
             throw LauncherError(
-.misused,
+                .misused,
                 "aviary itself starts the servers of \(spec.name). \(advice)")
         }
         if !back, !services, specFile != nil || existing.isLive { try review(result) }
@@ -189,7 +192,7 @@ struct TakeoverCommand: AsyncParsableCommand {
         for note in review.notes { Program.note(note) }
         guard !review.refusals.isEmpty else { return }
         throw LauncherError(
-.wrong,
+            .wrong,
             review.refusals.joined(separator: "\n")
                 + "\nAviary would not start with these settings. "
                 + "Nothing was changed")
@@ -209,7 +212,7 @@ struct TakeoverCommand: AsyncParsableCommand {
     private func alone(at place: ServerPlace) -> LauncherError {
         let words = ServerReplacement(of: place, by: product).text
         return LauncherError(
-.misused,
+            .misused,
             "the server at \(place.text) stands alone, so its clients must wait while it is "
                 + "replaced.\n\(words)")
     }
@@ -232,7 +235,7 @@ struct TakeoverCommand: AsyncParsableCommand {
         let refusals = sources.compactMap { ServerProgram.refusal(of: Program.absolute($0)) }
         guard !refusals.isEmpty else { return }
         throw LauncherError(
-.wrong,
+            .wrong,
             refusals.joined(separator: "\n") + "\nAviary would not start from these files. Nothing "
                 + "was changed")
     }
@@ -282,7 +285,7 @@ struct TakeoverCommand: AsyncParsableCommand {
         if let command { return .command(command) }
         guard Program.isAttended || isOnlyPlanned else {
             throw LauncherError(
-.misused,
+                .misused,
                 "add --services, and aviary replaces each server itself. Or name the command that "
                     + "replaces one server: --switch 'ssh \"$AVIARY_HOST\" "
                     + "/usr/local/bin/replace-zookeeper \"$AVIARY_PRODUCT\"'. Or run this in a "

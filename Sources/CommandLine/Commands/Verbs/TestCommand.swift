@@ -1,11 +1,13 @@
 import ArgumentParser
 import Ensembles
-import ServerDriver
 import Faults
+import Messages
+import ServerDriver
 import ServerHosts
 import ServerProbes
 import Specs
 import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin
@@ -93,7 +95,7 @@ struct TestCommand: ParsableCommand {
             let wanted = try spec.map { try SpecFile.read($0) }
             if let wanted, wanted.runtime != .process {
                 throw LauncherError(
-.wrong,
+                    .wrong,
                     "aviary test starts the servers as processes of this machine: write 'runtime: "
                         + "process' into the spec, or nothing")
             }
@@ -159,7 +161,7 @@ struct TestCommand: ParsableCommand {
             Program.note("server \(row.id): \(MergedLog.reason(of: server))")
         }
         throw LauncherError(
-.unreachable,
+            .unreachable,
             "the servers are not ready: \(status.missing ?? "a server is late")")
     }
 

@@ -2,6 +2,8 @@ import ArgumentParser
 import AviaryClient
 import AviaryRecords
 import EnsemblePlan
+import Formats
+import Messages
 import Specs
 import TreeFiles
 
@@ -103,7 +105,7 @@ struct TreeOptions: ParsableArguments {
         let folder = TreeFolder(Program.absolute(directory), dataBytesMax: maxBytes)
         guard try folder.check() > 1 || mode != .mirror else {
             throw LauncherError(
-.misused,
+                .misused,
                 "\(directory) has no znodes, and --delete would delete all of \(path). For that, type "
                     + "'aviary cli deleteall \(path)'")
         }

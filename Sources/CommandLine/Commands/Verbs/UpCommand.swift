@@ -1,9 +1,13 @@
 import ArgumentParser
-import Ensembles
+import Configuration
 import EnsembleDoctor
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import ServerProbes
 import Specs
+import SystemCalls
 
 /// The verb `aviary up [SPEC] [-n 3] [--detach]`.
 struct UpCommand: ParsableCommand {
@@ -162,7 +166,7 @@ struct UpCommand: ParsableCommand {
     private func folder(_ wanted: EnsembleSpec?) throws -> EnsembleFolder {
         if let wanted, wanted.runtime == .external {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "This spec has runtime: external, so aviary does not start its servers. Write their "
                     + "files: aviary generate \(spec.map(ShellWord.quoted) ?? "SPEC") --out DIR. Start each one: aviary server "
                     + "ZOO_CFG")
@@ -180,14 +184,14 @@ struct UpCommand: ParsableCommand {
         let known = try folder.load()
         if let count, let known, known.servers.count != count {
             throw LauncherError(
-.misused,
+                .misused,
                 "ensemble \(name) has \(known.servers.count) servers, not \(count). To start them: "
                     + "'aviary up --ensemble \(name)'. To change their number: 'aviary scale "
                     + "\(count)'. To start another ensemble: --ensemble NAME")
         }
         if let port, let known, known.portBase != port {
             throw LauncherError(
-.misused,
+                .misused,
                 "ensemble \(name) already has its ports: clients connect to "
                     + "\(known.connectString). Start another ensemble there: aviary up --ensemble "
                     + "NAME --port \(port)")

@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
+import Formats
 
 /// The verb `aviary use NAME`.
 struct UseCommand: ParsableCommand {

@@ -1,6 +1,8 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
 import Specs
 
 /// The verb `aviary wait --for ready|leader|synced`.
@@ -58,7 +60,7 @@ struct WaitCommand: ParsableCommand {
                 throw LauncherError(.interrupted, "interrupted. To keep waiting: 'aviary wait'")
             }
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "\(found.name) is not \(condition == .leader ? "led" : condition.rawValue) "
                     + "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
                     + (spec.map { "Details: 'aviary status \($0)'" }

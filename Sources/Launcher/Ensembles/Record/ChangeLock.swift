@@ -1,5 +1,7 @@
+package import Messages
 internal import ServerProbes
-package import Specs
+import Specs
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,6 +1,7 @@
 // Edits of the desired state by verbs such as add, remove, scale and roll.
 
 internal import AviaryRecords
+package import Messages
 internal import ServerHosts
 package import Specs
 internal import Storage

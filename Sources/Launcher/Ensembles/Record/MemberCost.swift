@@ -1,7 +1,9 @@
 // How a change of members affects the number of servers that may fail.
 
 internal import AviaryRecords
+import Configuration
 internal import EnsemblePlan
+import Formats
 import ServerHosts
 internal import Specs
 

@@ -1,3 +1,4 @@
+package import Messages
 internal import ServerHosts
 package import Specs
 package import Storage

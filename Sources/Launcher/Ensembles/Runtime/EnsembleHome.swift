@@ -1,8 +1,10 @@
 // The ensembles on this machine, and the one that a command means if it names none.
 
 internal import Configuration
+import Formats
+package import Messages
 internal import ServerHosts
-package import Specs
+import Specs
 internal import Storage
 
 #if canImport(Darwin)

@@ -2,6 +2,8 @@
 
 internal import Configuration
 internal import EnsemblePlan
+import Formats
+package import Messages
 internal import ServerHosts
 package import Specs
 package import Storage

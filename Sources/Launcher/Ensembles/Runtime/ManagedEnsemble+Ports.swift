@@ -1,5 +1,6 @@
 // The ports of the servers of this machine, and other programs that use them.
 
+import Messages
 package import ServerHosts
 internal import ServerProbes
 internal import Specs

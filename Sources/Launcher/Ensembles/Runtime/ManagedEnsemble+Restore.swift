@@ -1,5 +1,6 @@
 // Restores the data of all servers, also after an interruption.
 
+import Messages
 internal import ServerHosts
 internal import Specs
 package import Storage

@@ -3,10 +3,12 @@
 
 internal import AviaryRecords
 internal import EnsemblePlan
+package import Messages
 internal import ServerHosts
 internal import ServerProbes
-package import Specs
+import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

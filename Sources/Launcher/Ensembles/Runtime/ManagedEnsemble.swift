@@ -1,8 +1,11 @@
+import Configuration
 internal import EnsemblePlan
+import Messages
 package import ServerHosts
 internal import ServerProbes
 package import Specs
 package import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

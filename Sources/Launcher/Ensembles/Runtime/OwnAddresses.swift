@@ -1,6 +1,8 @@
 // The addresses at which the servers of an ensemble really listen.
 
 internal import AviaryClient
+import Configuration
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs

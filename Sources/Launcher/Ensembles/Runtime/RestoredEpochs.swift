@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Messages
 internal import ServerHosts
 internal import Specs
 internal import Storage

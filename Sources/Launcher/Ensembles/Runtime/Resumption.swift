@@ -1,5 +1,6 @@
 // Decides how `up SPEC` continues an existing ensemble.
 
+import Messages
 internal import ServerHosts
 package import Specs
 

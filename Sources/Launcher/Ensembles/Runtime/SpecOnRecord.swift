@@ -1,6 +1,7 @@
 // The spec file that the ensemble was started from or changed to last, and whether it is up to
 // date.
 
+import Messages
 internal import ServerHosts
 internal import Specs
 internal import Storage

@@ -1,10 +1,12 @@
 internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
-package import EnsemblePlan
+package import Configuration
+import EnsemblePlan
+package import Formats
 internal import ServerHosts
 internal import ServerProbes
 package import Specs
+import SystemCalls
 
 /// The state of all servers of an ensemble at a moment.
 package struct EnsembleStatus: Sendable {

@@ -1,6 +1,7 @@
 // Who uses an ensemble. Each server tells what its own clients do, and this adds it up.
 
-package import EnsemblePlan
+import EnsemblePlan
+package import Formats
 package import ServerCore
 package import ServerHosts
 

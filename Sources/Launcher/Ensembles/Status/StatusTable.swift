@@ -1,6 +1,8 @@
 // The status as a table for people: one row per server, and as many columns as fit the terminal.
 
+import Configuration
 internal import EnsemblePlan
+import Formats
 import ServerProbes
 internal import Specs
 

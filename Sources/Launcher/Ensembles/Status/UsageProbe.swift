@@ -1,4 +1,5 @@
 internal import EnsemblePlan
+import Formats
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs

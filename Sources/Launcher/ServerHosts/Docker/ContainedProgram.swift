@@ -1,4 +1,5 @@
 internal import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,8 +1,9 @@
 // A program beside the servers of an ensemble in containers. Only their own network knows their names,
 // and most of their ports are not published.
 
+package import Messages
 internal import ServerProbes
-package import Specs
+import Specs
 
 /// A container in the network of an ensemble, in which a verb runs a part of its work.
 ///

@@ -1,7 +1,9 @@
 internal import AviaryJute
+import Configuration
 internal import ServerProbes
 package import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -2,9 +2,12 @@
 
 internal import AviaryJute
 internal import AviaryRecords
+import Configuration
+import Messages
 internal import ServerProbes
 import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

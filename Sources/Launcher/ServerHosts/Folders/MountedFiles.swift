@@ -2,6 +2,8 @@
 // has only files that are mounted.
 
 import EnsemblePlan
+import Formats
+package import Messages
 package import Specs
 
 /// Finds the files that keys of zoo.cfg name.

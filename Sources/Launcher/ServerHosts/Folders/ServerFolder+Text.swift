@@ -1,5 +1,6 @@
 // The text of a server's zoo.cfg: defaults, then the spec's keys, then the server's own.
 
+import Configuration
 internal import EnsemblePlan
 internal import Specs
 

@@ -3,6 +3,7 @@
 internal import AviaryJute
 internal import ServerProbes
 package import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

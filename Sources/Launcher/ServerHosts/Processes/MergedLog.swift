@@ -1,4 +1,5 @@
-package import EnsemblePlan
+import EnsemblePlan
+package import Formats
 internal import Specs
 import Storage
 

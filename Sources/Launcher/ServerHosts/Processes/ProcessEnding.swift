@@ -3,11 +3,12 @@
 internal import ServerProbes
 package import Storage
 internal import Synchronization
+package import SystemCalls
 
 #if canImport(Darwin)
     package import Darwin
 #elseif canImport(Glibc)
-    package import Glibc
+    import Glibc
 #elseif canImport(Musl)
     package import Musl
 #endif
@@ -102,7 +103,9 @@ extension LocalProcess {
         resetting more: [CInt] = [], group: Int32? = nil
     ) -> (pid: Int32, failure: CInt) {
         do {
-            let pid = try Processes.spawn(binary, arguments, adding: entries, inherited, sharesTerminal: sharesTerminal, resetting: more.map(Signal.init), group: group)
+            let pid = try Processes.spawn(
+                binary, arguments, adding: entries, inherited, sharesTerminal: sharesTerminal,
+                resetting: more.map(Signal.init), group: group)
             return (pid, 0)
         } catch { return (0, error.number) }
     }

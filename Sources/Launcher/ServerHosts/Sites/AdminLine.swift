@@ -2,10 +2,12 @@
 
 internal import Configuration
 internal import Dispatch
-package import EnsemblePlan
+import EnsemblePlan
+package import Formats
 internal import ServerProbes
 internal import Specs
 internal import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

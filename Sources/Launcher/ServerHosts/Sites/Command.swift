@@ -1,6 +1,7 @@
 // Runs other programs to their end.
 
 internal import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -2,10 +2,12 @@
 // ensemble has its own network, and a server its own volume. The volume is the server's folder, at
 // the same path in the container.
 
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
 internal import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,5 +1,6 @@
 import ServerProbes
 package import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

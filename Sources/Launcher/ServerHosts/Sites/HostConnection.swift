@@ -1,8 +1,10 @@
 // A connection to a host by ssh. At its other end runs this same program, which is copied there
 // first.
 
+import Messages
 internal import ServerProbes
 internal import Specs
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -3,9 +3,11 @@
 
 internal import AviaryJute
 internal import Configuration
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,11 +1,13 @@
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     package import Darwin
 #elseif canImport(Glibc)
-    package import Glibc
+    import Glibc
 #elseif canImport(Musl)
     package import Musl
 #endif

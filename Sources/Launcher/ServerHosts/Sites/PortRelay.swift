@@ -1,9 +1,11 @@
 // Ports of servers that programs of this machine cannot reach: in containers, and on other hosts.
 
 internal import Dispatch
+package import Messages
 internal import ServerProbes
-package import Specs
+import Specs
 internal import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -2,10 +2,12 @@
 // other end (HostService) controls their processes.
 
 internal import Dispatch
+package import Messages
 package import ServerProbes
-package import Specs
+import Specs
 package import Storage
 internal import Synchronization
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

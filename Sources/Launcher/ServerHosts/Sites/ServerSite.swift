@@ -1,6 +1,7 @@
 // The site of a server's files and process. It covers all differences between this machine,
 // containers and other hosts; all other code asks the site.
 
+package import Messages
 package import ServerProbes
 package import Specs
 package import Storage

@@ -1,8 +1,10 @@
 // A server that systemd runs, on a host that has systemd. It starts again after a reboot.
 
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

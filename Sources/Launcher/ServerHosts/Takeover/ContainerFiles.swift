@@ -2,6 +2,7 @@
 // through the engine, so the container may be stopped.
 
 internal import EnsemblePlan
+import Formats
 internal import Storage
 internal import Synchronization
 

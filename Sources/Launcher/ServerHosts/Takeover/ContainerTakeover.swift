@@ -2,8 +2,11 @@
 // the old one. The name of the old image stays with it, for the way back.
 
 internal import EnsemblePlan
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
+import SystemCalls
 
 /// A container that runs a server.
 struct ContainerTakeover {

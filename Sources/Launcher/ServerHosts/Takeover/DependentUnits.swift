@@ -1,6 +1,8 @@
 // Units that need the unit of a server, such as Kafka with Requires=zookeeper.service. A normal stop of
 // the server's unit ends them too, and no start brings them back.
 
+import Formats
+import Messages
 internal import Specs
 internal import Storage
 

@@ -1,9 +1,11 @@
 // Ends the process of a server, and tells when it has ended. Only then may another server use its data:
 // Apache's server takes no lock on them.
 
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

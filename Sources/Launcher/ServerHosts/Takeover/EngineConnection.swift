@@ -2,8 +2,11 @@
 // container from the description of another one; the socket can.
 
 internal import EnsemblePlan
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

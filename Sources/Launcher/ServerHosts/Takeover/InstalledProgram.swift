@@ -1,3 +1,5 @@
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage

@@ -2,6 +2,8 @@
 // the script for each boot. Each is replaced as a whole.
 
 internal import AviaryJute
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage

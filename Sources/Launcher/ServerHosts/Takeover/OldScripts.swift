@@ -1,6 +1,8 @@
 // Start scripts that belong to other programs than cron and systemd: a classic init, monit, and the
 // scripts that cron runs each hour or day. A takeover disables only scripts of a classic init itself.
 
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage

@@ -1,9 +1,12 @@
 // Finds what would start the old server again after a takeover: jobs of cron, start scripts and other
 // systemd units. Until the way back, one of them starts Aviary, and the others start nothing.
 
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

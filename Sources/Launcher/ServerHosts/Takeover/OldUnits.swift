@@ -1,6 +1,7 @@
 // Systemd units that do not run a server, but would start it again, now or at the next boot. After a
 // takeover, they start nothing. If the server has no unit of its own, one of them starts Aviary.
 
+import Formats
 internal import ServerProbes
 internal import Specs
 internal import Storage

@@ -1,6 +1,7 @@
 // Files with the options of a server, which can contain passwords.
 
 internal import AviaryJute
+import Messages
 internal import Specs
 internal import Storage
 

@@ -2,9 +2,11 @@
 // again.
 
 internal import Configuration
+import Formats
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

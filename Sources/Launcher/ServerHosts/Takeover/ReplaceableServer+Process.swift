@@ -1,8 +1,10 @@
 // Replaces a server that no supervisor has started: a process takes the place of another one.
 
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,6 +1,8 @@
 // What starts a server after a reboot, before a takeover and after it.
 
 internal import EnsemblePlan
+import Formats
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage

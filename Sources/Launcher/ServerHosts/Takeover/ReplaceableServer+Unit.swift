@@ -1,7 +1,9 @@
 // Replaces a server that systemd runs: the same unit starts the other product.
 
+import Messages
 internal import ServerProbes
 internal import Specs
+import SystemCalls
 
 extension ReplaceableServer {
     /// Ends the server of a unit, and starts one of the other product in it.

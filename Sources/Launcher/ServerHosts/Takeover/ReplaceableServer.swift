@@ -1,6 +1,7 @@
 // Replaces the server at a client port of this host by one of the other product, with the same
 // zoo.cfg, user and data. What started the old server starts the new one from then on.
 
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage

@@ -1,6 +1,7 @@
 // What a person must know about a server of this machine to start another one in its place.
 
 internal import Configuration
+import Formats
 internal import ServerProbes
 internal import Specs
 internal import Storage

@@ -3,6 +3,7 @@
 
 internal import ServerProbes
 internal import Storage
+import SystemCalls
 
 /// What `/proc` says about a process.
 struct RunningProcess: Equatable {

@@ -2,6 +2,7 @@
 // terminal, and something starts it after a reboot, or the person is told to see to that.
 
 internal import Configuration
+import Formats
 package import ServerProbes
 internal import Specs
 internal import Storage

@@ -2,6 +2,7 @@
 // reached by ssh.
 
 internal import EnsemblePlan
+package import Messages
 package import ServerProbes
 package import Specs
 

@@ -1,8 +1,10 @@
 // Allows one takeover at a time to replace the server at a client port of this host.
 
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -2,6 +2,7 @@
 // and its place in the boot order, and without the drop-in it starts the old program again.
 
 internal import Configuration
+import Messages
 internal import ServerProbes
 internal import Specs
 internal import Storage

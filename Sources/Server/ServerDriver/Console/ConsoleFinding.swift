@@ -1,5 +1,6 @@
 import AviaryRecords
-import EnsemblePlan
+import Configuration
+import Formats
 import ServerCore
 import ServerProbes
 

@@ -1,6 +1,6 @@
 import AviaryClient
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import NIOHTTP1
 
 /// The reason why the console gives no answer, as one sentence for people.

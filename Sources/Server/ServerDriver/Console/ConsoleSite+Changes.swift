@@ -1,6 +1,6 @@
 import AviaryClient
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import NIOCore
 import ServerCore
 import ServerProbes

@@ -1,7 +1,7 @@
 import AviaryJute
 import AviaryRecipeMachines
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import NIOCore
 import ServerCore
 import ServerProbes

@@ -1,10 +1,9 @@
 import AviaryRecords
 import Configuration
-import EnsemblePlan
+import Formats
 import NIOCore
 import ServerCore
 import ServerProbes
-import Specs
 
 // The state of the ensemble, and this server's part of it for others.
 

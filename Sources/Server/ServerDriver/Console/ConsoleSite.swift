@@ -1,6 +1,6 @@
 import AviaryRecords
 import Configuration
-import EnsemblePlan
+import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore

@@ -1,9 +1,8 @@
 import AviaryRecords
 import Configuration
-import EnsemblePlan
+import Formats
 import ServerCore
 import ServerProbes
-import Specs
 
 /// The ensemble as one of its servers sees it, from its own state and the answers of the others.
 struct EnsembleLook: Sendable {

@@ -1,12 +1,11 @@
 import AviaryRecords
 import Certificates
 import Configuration
-import EnsemblePlan
+import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore
 import ServerProbes
-import Specs
 
 /// How this server speaks to the AdminServers of others.
 struct PartSettings: Sendable {

@@ -1,5 +1,5 @@
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore

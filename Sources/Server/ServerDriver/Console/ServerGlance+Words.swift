@@ -1,5 +1,5 @@
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import ServerCore
 import ServerProbes
 

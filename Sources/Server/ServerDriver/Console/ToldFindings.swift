@@ -1,4 +1,4 @@
-package import EnsemblePlan
+package import Formats
 
 /// The findings of a doctor on another machine, on their way to a server.
 ///

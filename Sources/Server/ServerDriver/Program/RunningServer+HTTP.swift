@@ -5,7 +5,6 @@ import NIOCore
 import NIOPosix
 import ServerCore
 import ServerProbes
-import Specs
 
 // The HTTP ports, for administrators, health probes and Prometheus.
 

@@ -1,5 +1,5 @@
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import ServerCore
 
 /// Requests as spans in the format of OpenTelemetry: OTLP as JSON.

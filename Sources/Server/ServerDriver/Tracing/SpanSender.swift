@@ -1,7 +1,6 @@
 import AviaryRecords
 import Certificates
 import Configuration
-import EnsemblePlan
 import NIOCore
 import NIOHTTP1
 import ServerCore
