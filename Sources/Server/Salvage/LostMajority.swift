@@ -42,14 +42,13 @@ package struct LostMajority: Equatable, Sendable {
 
     /// A recovery that was interrupted after all new data was written.
     package struct Attempt: Equatable, Sendable {
-        /// Its bill.
-        package var bill: LossBill
+        /// Its data loss report.
+        package var report: DataLossReport
         /// The latest epoch that it knew of; the new history ends in a later one.
         package var latestEpoch: Epoch
 
-        /// Makes an attempt.
-        package init(bill: LossBill, latestEpoch: Epoch) {
-            self.bill = bill
+        package init(report: DataLossReport, latestEpoch: Epoch) {
+            self.report = report
             self.latestEpoch = latestEpoch
         }
 
@@ -81,7 +80,6 @@ package struct LostMajority: Equatable, Sendable {
     /// A server that has its new data looks as if nothing had ever been lost.
     package var attempt: Attempt?
 
-    /// Makes the case of an ensemble.
     package init(
         inForce: [Membership], remains: [Remains], isServing: Bool = false,
         answering: Set<ServerID> = [], unreachable: Set<ServerID> = []
@@ -99,19 +97,19 @@ package struct LostMajority: Equatable, Sendable {
         return unreachable.union(members).subtracting(readable).sorted()
     }
 
-    /// Returns the bill of a recovery without the `lost` servers.
+    /// Returns the data loss report of a recovery without the `lost` servers.
     ///
     /// - Throws: The reason why the ensemble must not be recovered, or not without these servers.
-    package func bill(without lost: Set<ServerID>) throws(Refusal) -> LossBill {
+    package func report(without lost: Set<ServerID>) throws(Refusal) -> DataLossReport {
         if let replaced = replacedInVain { throw .returned(replaced: replaced) }
         if isServing { throw .serves }
         guard let source else { throw .nothingLeft }
         let best = remains[source]
         if let attempt, attempt.hasWritten(best) {
             try check(lost)
-            var bill = attempt.bill
-            (bill.source, bill.isRepeated) = (source, true)
-            return bill
+            var report = attempt.report
+            (report.source, report.isRepeated) = (source, true)
+            return report
         }
         if isWhole { throw .startable(members.filter(intact.contains)) }
         let governing = governing(after: best)
@@ -125,8 +123,8 @@ package struct LostMajority: Equatable, Sendable {
             && governing.allSatisfy { members in
                 !isQuorum(Set(members.voters).subtracting(intact), of: members)
             }
-        return LossBill(
-            source: source, last: best.last, time: best.time, isEmpty: isProven,
+        return DataLossReport(
+            source: source, last: best.last, time: best.time, isComplete: isProven,
             laterLeader: laterLeader(than: best), laterMembers: laterMembers,
             partlyThrough: best.partlyThrough)
     }
@@ -153,7 +151,7 @@ package struct LostMajority: Equatable, Sendable {
         guard let attempt, attempt.latestEpoch > .zero else { return nil }
         var former = self
         former.remains.removeAll(where: attempt.hasWritten)
-        guard isServing || (former.isWhole && !former.canElect(without: attempt.bill.last)) else {
+        guard isServing || (former.isWhole && !former.canElect(without: attempt.report.last)) else {
             return nil
         }
         return remains.filter(attempt.hasWritten).compactMap(\.server).sorted()
@@ -219,10 +217,10 @@ package struct LostMajority: Equatable, Sendable {
         QuorumMargin(members, synced: servers).mayFail != nil
     }
 
-    private func laterLeader(than end: Remains) -> LossBill.Promise? {
+    private func laterLeader(than end: Remains) -> DataLossReport.Promise? {
         let promises = remains.compactMap { each in
             each.server.flatMap { server in
-                each.promised.map { LossBill.Promise(server: server, epoch: $0) }
+                each.promised.map { DataLossReport.Promise(server: server, epoch: $0) }
             }
         }
         let latest = promises.max { $0.epoch < $1.epoch }

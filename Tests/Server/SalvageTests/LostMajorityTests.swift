@@ -31,45 +31,45 @@ private func ids(_ numbers: Int...) -> Set<ServerID> { Set(numbers.map { ServerI
 private func refusal(_ disaster: LostMajority, without lost: Set<ServerID>) -> LostMajority.Refusal?
 {
     do throws(LostMajority.Refusal) {
-        _ = try disaster.bill(without: lost)
+        _ = try disaster.report(without: lost)
         return nil
     } catch { return error }
 }
 
 @Test func `two of three disks may have had writes that the third one lacks`() throws {
     let disaster = LostMajority(inForce: [members([1, 2, 3])], remains: [disk(1, 4, (4, 9))])
-    let bill = try disaster.bill(without: ids(2, 3))
-    #expect(!bill.isEmpty && bill.last == Zxid(epoch: Epoch(4), counter: 9))
+    let report = try disaster.report(without: ids(2, 3))
+    #expect(!report.isComplete && report.last == Zxid(epoch: Epoch(4), counter: 9))
 }
 
 @Test func `two of four disks prove everything`() throws {
     // A quorum is three servers, so one of them is left.
     let disaster = LostMajority(
         inForce: [members([1, 2, 3, 4])], remains: [disk(1, 4, (4, 7)), disk(2, 4, (4, 9))])
-    let bill = try disaster.bill(without: ids(3, 4))
-    #expect(bill.isEmpty && bill.source == 1)
+    let report = try disaster.report(without: ids(3, 4))
+    #expect(report.isComplete && report.source == 1)
 }
 
 @Test func `a damaged disk proves nothing, but its history can be the best one`() throws {
     let disaster = LostMajority(
         inForce: [members([1, 2, 3, 4])],
         remains: [disk(1, 4, (4, 9), isDamaged: true), disk(2, 4, (4, 7))])
-    let bill = try disaster.bill(without: ids(3, 4))
-    #expect(!bill.isEmpty && bill.source == 0)
+    let report = try disaster.report(without: ids(3, 4))
+    #expect(!report.isComplete && report.source == 0)
 }
 
 @Test func `the best history is that of the last leader, however short it is`() throws {
     let remains = [disk(1, 4, (4, 9)), disk(2, 5, (4, 5)), disk(nil, 3, (3, 20))]
     let disaster = LostMajority(inForce: [members([1, 2, 3, 4, 5])], remains: remains)
-    #expect(try disaster.bill(without: ids(3, 4, 5)).source == 1)
+    #expect(try disaster.report(without: ids(3, 4, 5)).source == 1)
 }
 
 @Test(arguments: [(6, 1), (3, 0)] as [(UInt32, Int)])
 func `a backup wins if it reaches further`(end: UInt32, source: Int) throws {
     let remains = [disk(1, 5, (4, 5)), disk(nil, nil, (4, end))]
     let disaster = LostMajority(inForce: [members([1, 2, 3])], remains: remains)
-    let bill = try disaster.bill(without: ids(2, 3))
-    #expect(bill.source == source && !bill.isEmpty)
+    let report = try disaster.report(without: ids(2, 3))
+    #expect(report.source == source && !report.isComplete)
 }
 
 @Test func `while members change, the old and the new ones must be proven`() throws {
@@ -79,7 +79,7 @@ func `a backup wins if it reaches further`(end: UInt32, source: Int) throws {
     left[0].members = [old, members([1, 2, 4], version: change.rawValue)]
     // Servers 2 and 4 may have decided alone after the change.
     let disaster = LostMajority(inForce: [old], remains: left)
-    #expect(try !disaster.bill(without: ids(2, 4)).isEmpty)
+    #expect(try !disaster.report(without: ids(2, 4)).isComplete)
     left[0].members = [old]
     #expect(
         refusal(LostMajority(inForce: [old], remains: left), without: ids(2))
@@ -91,8 +91,8 @@ func `a backup wins if it reaches further`(end: UInt32, source: Int) throws {
     let disaster = LostMajority(
         inForce: [members([1, 2, 3, 4], version: later.rawValue)],
         remains: [disk(1, 4, (4, 9)), disk(2, 4, (4, 9))])
-    let bill = try disaster.bill(without: ids(3, 4))
-    #expect(!bill.isEmpty && bill.laterMembers == later)
+    let report = try disaster.report(without: ids(3, 4))
+    #expect(!report.isComplete && report.laterMembers == later)
 }
 
 @Test func `groups and weights decide what a majority is`() throws {
@@ -105,29 +105,29 @@ func `a backup wins if it reaches further`(end: UInt32, source: Int) throws {
     let left = [disk(1, 4, (4, 9)), disk(4, 4, (4, 9)), disk(7, 4, (4, 8))]
     #expect(
         try !LostMajority(inForce: [grouped], remains: left)
-            .bill(without: ids(2, 3, 5, 6, 8, 9)).isEmpty)
+            .report(without: ids(2, 3, 5, 6, 8, 9)).isComplete)
     // … and here in two of three.
     let more = [disk(1, 4, (4, 9)), disk(2, 4, (4, 9)), disk(4, 4, (4, 9)), disk(7, 4, (4, 8))]
     #expect(
         try !LostMajority(inForce: [grouped], remains: more)
-            .bill(without: ids(3, 5, 6, 8, 9)).isEmpty)
+            .report(without: ids(3, 5, 6, 8, 9)).isComplete)
     grouped.weights = [ServerID(4): 2]
     // Servers 5 and 6 have only half of the weight of their group.
     let heavy = [disk(1, 4, (4, 9)), disk(2, 4, (4, 9)), disk(4, 4, (4, 9))]
     #expect(
         try LostMajority(inForce: [grouped], remains: heavy)
-            .bill(without: ids(3, 5, 6, 7, 8, 9)).isEmpty)
+            .report(without: ids(3, 5, 6, 7, 8, 9)).isComplete)
 }
 
 @Test func `a promise to a later leader is evidence`() throws {
     var left = disk(1, 4, (4, 9))
     left.promised = Epoch(6)
     let disaster = LostMajority(inForce: [members([1, 2, 3])], remains: [left])
-    let promise = LossBill.Promise(server: ServerID(1), epoch: Epoch(6))
-    #expect(try disaster.bill(without: ids(2, 3)).laterLeader == promise)
+    let promise = DataLossReport.Promise(server: ServerID(1), epoch: Epoch(6))
+    #expect(try disaster.report(without: ids(2, 3)).laterLeader == promise)
     left.promised = Epoch(4)
     let other = LostMajority(inForce: [members([1, 2, 3])], remains: [left])
-    #expect(try other.bill(without: ids(2, 3)).laterLeader == nil)
+    #expect(try other.report(without: ids(2, 3)).laterLeader == nil)
 }
 
 @Test func `every reason against a recovery is named`() {
@@ -156,29 +156,29 @@ func `a backup wins if it reaches further`(end: UInt32, source: Int) throws {
 }
 
 @Test(arguments: [[1, 2, 3, 4], [1, 2, 3]])
-func `after an interruption, the first bill counts`(voters: [Int]) throws {
+func `after an interruption, the first report counts`(voters: [Int]) throws {
     let lost = Set(voters.dropFirst(2).map { ServerID(Int64($0)) })
     var disaster = LostMajority(
         inForce: [members(voters)],
         remains: [disk(1, 4, (4, 9)), disk(2, 4, (4, 7), isDamaged: true)])
-    let first = try disaster.bill(without: lost)
-    #expect(!first.isEmpty && !first.isRepeated)
-    disaster.attempt = LostMajority.Attempt(bill: first, latestEpoch: Epoch(4))
+    let first = try disaster.report(without: lost)
+    #expect(!first.isComplete && !first.isRepeated)
+    disaster.attempt = LostMajority.Attempt(report: first, latestEpoch: Epoch(4))
     // No server has its new data yet.
-    #expect(try disaster.bill(without: lost) == first)
+    #expect(try disaster.report(without: lost) == first)
     // Both have it, and look like a majority, or like a part of each one.
     disaster.remains = [disk(2, 1004, (1004, 3)), disk(1, 1004, (1004, 3))]
-    let next = try disaster.bill(without: lost)
-    #expect(next.isRepeated && !next.isEmpty && next.last == first.last && next.source == 0)
+    let next = try disaster.report(without: lost)
+    #expect(next.isRepeated && !next.isComplete && next.last == first.last && next.source == 0)
     #expect(refusal(disaster, without: []) == .missing(lost.sorted()))
     disaster.attempt = nil
-    #expect((try? disaster.bill(without: lost))?.isEmpty != false, "only the attempt tells it")
+    #expect((try? disaster.report(without: lost))?.isComplete != false, "only the attempt tells it")
 }
 
 @Test func `an interrupted recovery is in vain if a majority comes back`() throws {
     var disaster = LostMajority(inForce: [members([1, 2, 3])], remains: [disk(1, 4, (4, 9))])
-    let first = try disaster.bill(without: ids(2, 3))
-    disaster.attempt = LostMajority.Attempt(bill: first, latestEpoch: Epoch(4))
+    let first = try disaster.report(without: ids(2, 3))
+    disaster.attempt = LostMajority.Attempt(report: first, latestEpoch: Epoch(4))
     // Server 1 has its new data, and the others went on under a later leader.
     let (new, others) = (disk(1, 1004, (1004, 3)), [disk(2, 6, (6, 2)), disk(3, 6, (6, 2))])
     disaster.remains = [new] + others
@@ -188,20 +188,20 @@ func `after an interruption, the first bill counts`(voters: [Int]) throws {
     #expect(refusal(disaster, without: ids(2, 3)) == .returned(replaced: [ServerID(1)]))
     // With one of these, the recovery begins again from its history.
     disaster.remains.removeLast()
-    let again = try disaster.bill(without: ids(3))
-    #expect(again.source == 1 && !again.isRepeated && !again.isEmpty)
+    let again = try disaster.report(without: ids(3))
+    #expect(again.source == 1 && !again.isRepeated && !again.isComplete)
     // Old images of their disks lack what server 1 had.
     disaster.remains = [new, disk(2, 4, (4, 5)), disk(3, 4, (4, 5))]
-    #expect(try disaster.bill(without: []).isRepeated)
+    #expect(try disaster.report(without: []).isRepeated)
     // A backup has it, but does not vote.
     disaster.remains.append(disk(nil, nil, (4, 9)))
-    #expect(try disaster.bill(without: []).isRepeated)
+    #expect(try disaster.report(without: []).isRepeated)
     // Every majority has a server with all writes.
     disaster.remains = [new, disk(2, 4, (4, 5)), disk(3, 4, (4, 12))]
     #expect(refusal(disaster, without: []) == .returned(replaced: [ServerID(1)]))
     // One of them is no majority.
     disaster.remains = [new, others[0]]
-    #expect(try disaster.bill(without: ids(3)).isRepeated)
+    #expect(try disaster.report(without: ids(3)).isRepeated)
     // They can serve where their disks cannot be read.
     disaster.remains = [new]
     disaster.isServing = true
@@ -227,8 +227,8 @@ func `after an interruption, the first bill counts`(voters: [Int]) throws {
     part.partlyThrough = Zxid(epoch: Epoch(4), counter: 12)
     let five = members([1, 2, 3, 4, 5])
     let both = LostMajority(inForce: [five], remains: [part, disk(2, 4, (4, 9))])
-    let bill = try both.bill(without: ids(3, 4, 5))
-    #expect(bill.source == 1 && bill.partlyThrough == nil)
-    let alone = try LostMajority(inForce: [five], remains: [part]).bill(without: ids(2, 3, 4, 5))
+    let report = try both.report(without: ids(3, 4, 5))
+    #expect(report.source == 1 && report.partlyThrough == nil)
+    let alone = try LostMajority(inForce: [five], remains: [part]).report(without: ids(2, 3, 4, 5))
     #expect(alone.partlyThrough == part.partlyThrough && alone.endsSessions)
 }

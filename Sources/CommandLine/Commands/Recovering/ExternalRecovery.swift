@@ -11,7 +11,7 @@ import Storage
 /// Writes the history of an ensemble that the launcher has not started into new directories.
 struct ExternalRecovery {
     let servers: NamedServers
-    let bill: LossBill
+    let report: DataLossReport
 
     /// Decides what the disks of these servers allow.
     init(_ servers: NamedServers, without lost: Set<ServerID>, command: String) throws {
@@ -27,7 +27,7 @@ struct ExternalRecovery {
             inForce: servers.inForce, remains: servers.disks.remains, isServing: isServing,
             answering: answering)
         do throws(LostMajority.Refusal) {
-            bill = try disaster.bill(without: lost)
+            report = try disaster.report(without: lost)
         } catch {
             throw RecoveryRefusal(
                 problems: servers.disks.problems, command: command, isManaged: false
@@ -45,17 +45,17 @@ struct ExternalRecovery {
 
     /// Writes the history into empty data directories, above the zxid that the user has named.
     func write(into paths: [String], above seen: SeenOptions, _ home: EnsembleHome) throws {
-        let best = servers.disks.remains[bill.source]
-        let source = servers.disks.sources[bill.source]
+        let best = servers.disks.remains[report.source]
+        let source = servers.disks.sources[report.source]
         guard let snapshot = best.snapshot else {
             throw LauncherError("\(source.name) has no snapshot")
         }
         let now = Int64(MachineProbe.time * 1000)
         let restored = RestoredEpochs(in: home, at: now)
         let history = try Continuation(
-            source.place, from: snapshot, to: bill.last,
+            source.place, from: snapshot, to: report.last,
             after: max(servers.disks.latestEpoch, seen.epoch),
-            endedSessions: bill.endsSessions ? best.sessions : [], at: now,
+            endedSessions: report.endsSessions ? best.sessions : [], at: now,
             epochOfOthers: restored.latest)
         restored.rememberIfPossible(history.nextEpoch)
         for path in paths {

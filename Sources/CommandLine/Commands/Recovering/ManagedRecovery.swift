@@ -25,14 +25,14 @@ struct ManagedRecovery {
         var home: EnsembleHome
     }
 
-    /// The bill, with the disks that it is about.
+    /// The report, with the disks that it is about.
     struct Finding {
         var disks: DisksLeft
-        var bill: LossBill
-        /// The text of the bill; nil if it has to be made.
-        fileprivate var known: BillText?
+        var report: DataLossReport
+        /// The text of the report; nil if it has to be made.
+        fileprivate var known: DataLossText?
 
-        var text: BillText { known ?? BillText(bill, disks) }
+        var text: DataLossText { known ?? DataLossText(report, disks) }
     }
 
     let found: ManagedEnsemble
@@ -98,20 +98,20 @@ struct ManagedRecovery {
             unreachable: Set(hidden.map { ServerID(Int64($0.server.id)) }))
         if folder.nextIdentity != nil { disaster.attempt = note?.attempt ?? .unknown }
         do throws(LostMajority.Refusal) {
-            var bill = try disaster.bill(without: request.lost)
-            if bill.isRepeated, note == nil {
+            var report = try disaster.report(without: request.lost)
+            if report.isRepeated, note == nil {
                 Program.note(
                     "an earlier release has begun this recovery. What it has said of missing writes "
                         + "still holds")
-                let best = disks.remains[bill.source]
-                bill = LossBill(
-                    source: bill.source, last: best.last, time: best.time, isEmpty: false)
-                bill.isRepeated = true
+                let best = disks.remains[report.source]
+                report = DataLossReport(
+                    source: report.source, last: best.last, time: best.time, isComplete: false)
+                report.isRepeated = true
             }
-            if let attempt = disaster.attempt, bill.isRepeated {
-                noteLater(disks, than: &bill, attempt)
+            if let attempt = disaster.attempt, report.isRepeated {
+                noteLater(disks, than: &report, attempt)
             }
-            return Finding(disks: disks, bill: bill, known: bill.isRepeated ? note?.text : nil)
+            return Finding(disks: disks, report: report, known: report.isRepeated ? note?.text : nil)
         } catch {
             if case .returned = error { throw error }
             throw RecoveryRefusal(
@@ -122,11 +122,11 @@ struct ManagedRecovery {
 
     /// Says which servers have come back with writes that the interrupted attempt has not seen.
     private func noteLater(
-        _ disks: DisksLeft, than bill: inout LossBill, _ attempt: LostMajority.Attempt
+        _ disks: DisksLeft, than report: inout DataLossReport, _ attempt: LostMajority.Attempt
     ) {
         for (remains, source) in zip(disks.remains, disks.sources)
-        where !attempt.hasWritten(remains) && remains.last > bill.last {
-            bill.isEmpty = false
+        where !attempt.hasWritten(remains) && remains.last > report.last {
+            report.isComplete = false
             Program.note(
                 "\(source.name) is back, and has writes up to \(remains.last) that the interrupted "
                     + "recovery leaves out. They stay in its data directory, in before-recovery-N")
@@ -155,10 +155,10 @@ struct ManagedRecovery {
 
     // MARK: Recovering
 
-    /// The bill of an interrupted attempt that has only the start left; nil if there is none.
+    /// The report of an interrupted attempt that has only the start left; nil if there is none.
     ///
     /// The record has the new servers already, and not those that were lost.
-    var settled: BillText? {
+    var settled: DataLossText? {
         guard let note, note.lost == request.lost, !note.lost.isEmpty,
             !found.spec.servers.contains(where: isLost)
         else { return nil }
@@ -167,20 +167,20 @@ struct ManagedRecovery {
 
     /// Stops the servers that are left, and starts the ensemble from their history.
     ///
-    /// Call it while no other command changes the ensemble. `show` is called with the bill before
+    /// Call it while no other command changes the ensemble. `show` is called with the report before
     /// anything is replaced.
     ///
     /// - Returns: The ensemble, and the servers that were started.
-    func run(show: (BillText) -> Void) throws -> (ManagedEnsemble, started: [Int]) {
+    func run(show: (DataLossText) -> Void) throws -> (ManagedEnsemble, started: [Int]) {
         if let settled {
             show(settled)
-            return try start(found.spec, after: note?.attempt.bill.last ?? .zero)
+            return try start(found.spec, after: note?.attempt.report.last ?? .zero)
         }
         let first: Finding
         do { first = try examine() } catch LostMajority.Refusal.returned(let replaced) {
             throw try undo(on: replaced)
         }
-        guard first.bill.isEmpty || request.isLossAccepted else {
+        guard first.report.isComplete || request.isLossAccepted else {
             show(first.text)
             throw LauncherError(
                 "nothing was changed. To continue without these writes: \(request.command)"
@@ -192,7 +192,7 @@ struct ManagedRecovery {
         do {
             // A majority may have come back, and written something.
             let last = running.isEmpty ? first : try look()
-            guard last.bill.last == first.bill.last, last.bill.isEmpty == first.bill.isEmpty else {
+            guard last.report.last == first.report.last, last.report.isComplete == first.report.isComplete else {
                 throw LauncherError("the data has changed at this moment. Type the same again")
             }
             let text = last.text
@@ -227,7 +227,7 @@ struct ManagedRecovery {
                 Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
             }
         }
-        try UnusedSuccessors(folder: folder, last: note?.attempt.bill.last ?? .zero)
+        try UnusedSuccessors(folder: folder, last: note?.attempt.report.last ?? .zero)
             .end(with: found.spec)
         try folder.forgetNextIdentity()
         return LauncherError(
@@ -237,10 +237,10 @@ struct ManagedRecovery {
     }
 
     private func replace(
-        _ finding: Finding, _ text: BillText
+        _ finding: Finding, _ text: DataLossText
     ) throws -> (ManagedEnsemble, started: [Int]) {
-        let (bill, source) = (finding.bill, finding.disks.sources[finding.bill.source])
-        let best = finding.disks.remains[bill.source]
+        let (report, source) = (finding.report, finding.disks.sources[finding.report.source])
+        let best = finding.disks.remains[report.source]
         guard let snapshot = best.snapshot else {
             throw LauncherError("\(source.name) has no snapshot")
         }
@@ -248,7 +248,7 @@ struct ManagedRecovery {
         let restored = RestoredEpochs(in: request.home, at: now)
         let history = try Continuation(
             source.place, from: snapshot, to: best.last, after: finding.disks.latestEpoch,
-            endedSessions: bill.endsSessions ? best.sessions : [],
+            endedSessions: report.endsSessions ? best.sessions : [],
             at: now, reachesAllServers: true, epochOfOthers: restored.latest)
         restored.rememberIfPossible(history.nextEpoch)
         // The steps of an interrupted change are for members that are gone.
@@ -275,22 +275,22 @@ struct ManagedRecovery {
         try found.forgetRestore()
         try retireLost(at: best.last)
         try folder.save(spec)
-        return try start(spec, after: bill.last)
+        return try start(spec, after: report.last)
     }
 
     /// Returns what the next attempt has to know if this one is interrupted.
-    private func noted(_ finding: Finding, _ text: BillText) -> RecoveryNote {
+    private func noted(_ finding: Finding, _ text: DataLossText) -> RecoveryNote {
         var options = RecoverCommand.option(lost: request.lost)
         for path in request.copies {
             options += " --also \(ShellWord.quoted(Program.absolute(path)))"
         }
         if request.isLossAccepted { options += " --accept-loss" }
         // The first attempt knows the epoch after which all new data begins.
-        let first = note?.attempt ?? (finding.bill.isRepeated ? .unknown : nil)
+        let first = note?.attempt ?? (finding.report.isRepeated ? .unknown : nil)
         return RecoveryNote(
             lost: request.lost, options: String(options.dropFirst()),
             attempt: LostMajority.Attempt(
-                bill: finding.bill,
+                report: finding.report,
                 latestEpoch: first?.latestEpoch ?? finding.disks.latestEpoch),
             text: text)
     }

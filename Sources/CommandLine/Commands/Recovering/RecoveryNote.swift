@@ -11,11 +11,11 @@ struct RecoveryNote: Equatable {
     /// The options to type again.
     var options: String
     var attempt: LostMajority.Attempt
-    /// The bill as the user has seen it.
-    var text: BillText
+    /// The report as the user has seen it.
+    var text: DataLossText
 
     init(
-        lost: Set<ServerID>, options: String, attempt: LostMajority.Attempt, text: BillText
+        lost: Set<ServerID>, options: String, attempt: LostMajority.Attempt, text: DataLossText
     ) {
         self.lost = lost
         self.options = options
@@ -25,21 +25,21 @@ struct RecoveryNote: Equatable {
 
     /// Reads the line of a note; nil if it is none.
     init?(_ line: String) {
-        guard let json = JSONValue(parsing: line), let bill = json["bill"],
-            case .zxid(let last)? = bill["last"]?.string.flatMap({ Moment($0) }),
+        guard let json = JSONValue(parsing: line), let report = json["bill"],
+            case .zxid(let last)? = report["last"]?.string.flatMap({ Moment($0) }),
             let epoch = json["latestEpoch"]?.integer.flatMap({ Int32(exactly: $0) })
         else { return nil }
         var partlyThrough: Zxid?
-        if case .zxid(let end)? = bill["partlyThrough"]?.string.flatMap({ Moment($0) }) {
+        if case .zxid(let end)? = report["partlyThrough"]?.string.flatMap({ Moment($0) }) {
             partlyThrough = end
         }
         lost = Set((json["lost"]?.elements ?? []).compactMap(\.integer).map { ServerID(Int64($0)) })
         options = json["options"]?.string ?? ""
         attempt = LostMajority.Attempt(
-            bill: LossBill(
-                source: 0, last: last, isEmpty: bill["complete"] == .bool(true),
+            report: DataLossReport(
+                source: 0, last: last, isComplete: report["complete"] == .bool(true),
                 partlyThrough: partlyThrough), latestEpoch: Epoch(epoch))
-        text = BillText(text: json["text"]?.string ?? "", fields: bill.fields)
+        text = DataLossText(text: json["text"]?.string ?? "", fields: report.fields)
     }
 
     /// The note as one line.
@@ -57,5 +57,5 @@ struct RecoveryNote: Equatable {
 extension LostMajority.Attempt {
     /// The attempt of an earlier release, which has noted nothing: the worst is assumed.
     static let unknown = LostMajority.Attempt(
-        bill: LossBill(source: 0, last: .zero, isEmpty: false), latestEpoch: .zero)
+        report: DataLossReport(source: 0, last: .zero, isComplete: false), latestEpoch: .zero)
 }

@@ -117,39 +117,39 @@ struct RecoverCommand: ParsableCommand {
             home: ensemble.place.home)
         if isOnlyPlanned {
             // After an interruption, the look moves files.
-            let bill: BillText =
+            let report: DataLossText =
                 try found.folder.nextIdentity == nil && !found.folder.hasOpenRestore
                 ? ManagedRecovery(found, request).look().text
                 : found.exclusively(for: "recover") {
                     let recovery = ManagedRecovery($0, request)
                     return try recovery.settled ?? recovery.look().text
                 }
-            return show(bill, name)
+            return show(report, name)
         }
-        var bill: BillText?
+        var report: DataLossText?
         do {
             try recover(&found, request) { text in
-                bill = text
+                report = text
                 // The old data is replaced next, so the user must know this whatever happens.
                 if output.json { Program.note(text.text) } else { Program.showAndGoOn(text.text) }
             }
         } catch {
-            if output.json, let bill { show(bill, name) }
+            if output.json, let report { show(report, name) }
             throw error
         }
     }
 
     private func recover(
         _ found: inout ManagedEnsemble, _ request: ManagedRecovery.Request,
-        show: (BillText) -> Void
+        show: (DataLossText) -> Void
     ) throws {
         let name = found.folder.name
         let begun = MonotonicClock.seconds()
-        var bill: BillText?
+        var report: DataLossText?
         // Another terminal may just have recovered the ensemble.
         let (next, _) = try found.exclusively(for: "recover") { found in
             try ManagedRecovery(found, request).run {
-                bill = $0
+                report = $0
                 show($0)
             }
         }
@@ -165,7 +165,7 @@ struct RecoverCommand: ParsableCommand {
         }
         let addresses = status.servers.map(\.clientAddress).joined(separator: ",")
         output.show(
-            .object([JSONValue.Field("ensemble", .string(name))]).adding(bill?.fields ?? [])
+            .object([JSONValue.Field("ensemble", .string(name))]).adding(report?.fields ?? [])
                 .adding([
                     JSONValue.Field("milliseconds", .integer(Int(seconds * 1000))),
                     JSONValue.Field("connect", .string(addresses)),
@@ -173,9 +173,9 @@ struct RecoverCommand: ParsableCommand {
             "\(name) serves again after \(Int(seconds * 1000)) ms; clients connect to \(addresses)")
     }
 
-    private func show(_ bill: BillText, _ name: String?) {
+    private func show(_ report: DataLossText, _ name: String?) {
         let subject = name.map { [JSONValue.Field("ensemble", .string($0))] } ?? []
-        output.show(.object(subject + bill.fields), bill.text)
+        output.show(.object(subject + report.fields), report.text)
     }
 
     /// Says what must not happen to the lost servers, and where new ones are missing.
@@ -202,11 +202,11 @@ struct RecoverCommand: ParsableCommand {
         for path in also { try servers.add(copy: path) }
         let lost = lostServers ?? []
         let recovery = try ExternalRecovery(servers, without: lost, command: command)
-        let bill = BillText(recovery.bill, servers.disks)
+        let report = DataLossText(recovery.report, servers.disks)
         recovery.advise(seen, ensemble.place.home)
-        if isOnlyPlanned { return show(bill, nil) }
-        output.showAndGoOn(.object(bill.fields), bill.text)
-        guard recovery.bill.isEmpty || acceptLoss else {
+        if isOnlyPlanned { return show(report, nil) }
+        output.showAndGoOn(.object(report.fields), report.text)
+        guard recovery.report.isComplete || acceptLoss else {
             throw LauncherError(
                 "nothing was written. To continue without these writes: \(command)"
                     + RecoverCommand.option(lost: lost) + " --accept-loss")

@@ -5,9 +5,9 @@ import Storage
 
 /// Imagines, at random moments of a run, that some servers lose their disks and never return.
 ///
-/// The run itself goes on. The bill for the other disks, as after a power failure at that moment,
+/// The run itself goes on. The report for the other disks, as after a power failure at that moment,
 /// must name every acknowledged write that is lost, and none that these disks prove. After the
-/// first bill of each moment, a new server starts from the recovered files.
+/// first report of each moment, a new server starts from the recovered files.
 final class Disasters {
     /// How many losses are imagined at one moment.
     private static let lossCount = 5
@@ -72,42 +72,42 @@ final class Disasters {
         let disaster = LostMajority(
             inForce: known.isEmpty ? [simulation.membership] : known, remains: left.map(\.remains))
         do throws(LostMajority.Refusal) {
-            let bill = try disaster.bill(without: Set(disaster.missing))
+            let report = try disaster.report(without: Set(disaster.missing))
             simulation.count("disaster")
-            check(bill, of: disaster, left, among: wrecks, simulation)
-            if !hasSuccessor { recover(bill, left, simulation) }
+            check(report, of: disaster, left, among: wrecks, simulation)
+            if !hasSuccessor { recover(report, left, simulation) }
         } catch {
             switch error {
             case .startable: simulation.count("disaster without a lost majority")
             case .nothingLeft: break
-            default: simulation.fail("no bill for the lost disks: \(error)")
+            default: simulation.fail("no report for the lost disks: \(error)")
             }
         }
     }
 
     private func check(
-        _ bill: LossBill, of disaster: LostMajority, _ left: [Wreck], among all: [Wreck],
+        _ report: DataLossReport, of disaster: LostMajority, _ left: [Wreck], among all: [Wreck],
         _ simulation: EnsembleSimulation
     ) {
-        let kept = left[bill.source]
-        simulation.count(bill.isEmpty ? "empty bill" : "bill")
+        let kept = left[report.source]
+        simulation.count(report.isComplete ? "empty bill" : "bill")
         if kept.remains.server == nil { simulation.count("copy recovered") }
         if kept.remains.damage != nil { simulation.count("damaged disk recovered") }
-        if bill.partlyThrough != nil { simulation.count("part of a snapshot recovered") }
+        if report.partlyThrough != nil { simulation.count("part of a snapshot recovered") }
         let lost = simulation.acknowledged.filter { kept.znodes[$0] == nil }.sorted()
         if !lost.isEmpty { simulation.count("writes lost") }
         let lastWrite = simulation.promises.lastWrite
-        if bill.isEmpty, let path = lost.first {
-            return simulation.fail("\(path) is lost, but the bill is empty")
+        if report.isComplete, let path = lost.first {
+            return simulation.fail("\(path) is lost, but the report denies a loss")
         }
-        if bill.isEmpty, lastWrite > bill.last {
-            return simulation.fail("\(lastWrite) is lost after \(bill.last), but the bill is empty")
+        if report.isComplete, lastWrite > report.last {
+            return simulation.fail("\(lastWrite) is lost after \(report.last), but the report denies a loss")
         }
         for path in lost {
             // An earlier creation of the same znode was given up.
             guard let zxid = all.compactMap({ $0.znodes[path] }).max() else { continue }
-            if zxid <= bill.last {
-                return simulation.fail("\(path) of \(zxid) is lost, but the bill begins later")
+            if zxid <= report.last {
+                return simulation.fail("\(path) of \(zxid) is lost, but the report begins later")
             }
             if let owner = left.first(where: { $0.proves(path, of: zxid, against: kept) }) {
                 return simulation.fail(
@@ -115,22 +115,22 @@ final class Disasters {
                         + " has it")
             }
         }
-        if !bill.isEmpty, Disasters.isAllProven(disaster, by: kept) {
-            simulation.fail("the bill is not empty, but each quorum had one of the disks left")
+        if !report.isComplete, Disasters.isAllProven(disaster, by: kept) {
+            simulation.fail("the report admits a loss, but each quorum had one of the disks left")
         }
     }
 
-    /// Starts a new server from the history of a bill, and compares it with the bill.
-    private func recover(_ bill: LossBill, _ left: [Wreck], _ simulation: EnsembleSimulation) {
+    /// Starts a new server from the history of a report, and compares it with the report.
+    private func recover(_ report: DataLossReport, _ left: [Wreck], _ simulation: EnsembleSimulation) {
         hasSuccessor = true
-        let kept = left[bill.source]
+        let kept = left[report.source]
         let next: Successor
         do {
             next = try Successor(
-                bill, from: kept, among: left.map(\.remains),
+                report, from: kept, among: left.map(\.remains),
                 at: simulation.moment(0).wallMilliseconds)
         } catch {
-            return simulation.fail("the history up to \(bill.last) cannot be recovered: \(error)")
+            return simulation.fail("the history up to \(report.last) cannot be recovered: \(error)")
         }
         simulation.count("recovered server")
         guard let start = next.start, next.hasOwnMembers else {
@@ -145,11 +145,11 @@ final class Disasters {
             kept.znodes[$0] != nil && kept.znodes[$0] != next.znodes[$0]
         }
         if let path = lost.min() { simulation.fail("a recovered server lacks \(path)") }
-        let end = bill.partlyThrough ?? bill.last
+        let end = report.partlyThrough ?? report.last
         if let path = next.znodes.filter({ $0.value > end }).keys.min() {
             simulation.fail("a recovered server has \(path), which came after \(end)")
         }
-        if bill.endsSessions, let session = next.sessions.min() {
+        if report.endsSessions, let session = next.sessions.min() {
             simulation.fail("session \(session) outlives a recovery that may have lost its writes")
         }
     }

@@ -27,15 +27,15 @@ struct Successor {
     /// Whether it has kept its own members, instead of those in the history.
     private(set) var hasOwnMembers = false
 
-    /// Writes the history of a bill to a new disk, and starts the server.
+    /// Writes the history of a report to a new disk, and starts the server.
     ///
     /// `time`: milliseconds since 1970.
-    init(_ bill: LossBill, from kept: Wreck, among left: [Remains], at time: Int64) throws {
+    init(_ report: DataLossReport, from kept: Wreck, among left: [Remains], at time: Int64) throws {
         guard let snapshot = kept.remains.snapshot else { return }
         let history = try Continuation(
-            try DataPlace(Wreck.directories, in: kept.disk), from: snapshot, to: bill.last,
+            try DataPlace(Wreck.directories, in: kept.disk), from: snapshot, to: report.last,
             after: Remains.latestEpoch(of: left),
-            endedSessions: bill.endsSessions ? kept.remains.sessions : [], at: time,
+            endedSessions: report.endsSessions ? kept.remains.sessions : [], at: time,
             reachesAllServers: true)
         let files = SimulatedFileSystem()
         try history.write(to: Wreck.directories, in: files)

@@ -6,7 +6,7 @@ import Salvage
 import Specs
 
 /// What a recovery keeps and what may be missing, for people and for programs.
-struct BillText: Equatable {
+struct DataLossText: Equatable {
     private static let pathsShown = 20
 
     /// The text for people.
@@ -19,24 +19,24 @@ struct BillText: Equatable {
         self.fields = fields
     }
 
-    init(_ bill: LossBill, _ disks: DisksLeft) {
+    init(_ report: DataLossReport, _ disks: DisksLeft) {
         // The name of the place with the best history.
-        let source = disks.sources[bill.source].name
+        let source = disks.sources[report.source].name
         // If nothing is missing, later transactions were never acknowledged.
-        let later = bill.isEmpty ? LaterWrites() : disks.writes(after: bill.last)
-        text = BillText.text(bill, source, later)
-        fields = BillText.fields(bill, source, later)
+        let later = report.isComplete ? LaterWrites() : disks.writes(after: report.last)
+        text = DataLossText.text(report, source, later)
+        fields = DataLossText.fields(report, source, later)
     }
 
-    private static func text(_ bill: LossBill, _ source: String, _ later: LaterWrites) -> String {
-        let time = bill.time.map { " of \(HistoryText.time($0))" } ?? ""
+    private static func text(_ report: DataLossReport, _ source: String, _ later: LaterWrites) -> String {
+        let time = report.time.map { " of \(HistoryText.time($0))" } ?? ""
         var lines = [
-            "The best history that is left is that of \(source). It ends with \(bill.last)\(time)."
+            "The best history that is left is that of \(source). It ends with \(report.last)\(time)."
         ]
-        if bill.isEmpty {
+        if report.isComplete {
             lines.append(
                 "No acknowledged write is missing. "
-                    + (bill.endsSessions
+                    + (report.endsSessions
                         ? "All sessions end, and their ephemeral znodes with them."
                         : "Sessions and ephemeral znodes stay."))
         } else {
@@ -44,43 +44,43 @@ struct BillText: Equatable {
                 "Acknowledged writes after that may be missing. So all sessions end, and their "
                     + "ephemeral znodes with them.")
         }
-        if let end = bill.partlyThrough {
+        if let end = report.partlyThrough {
             lines.append(
                 "A part of the writes after that, up to \(end), is there and stays: the snapshot has "
                     + "them, and the log is damaged. Of a write to several znodes, some may be missing."
             )
         }
-        if let promise = bill.laterLeader {
+        if let promise = report.laterLeader {
             lines.append(
                 "Server \(promise.server) knows of a later leader, in epoch \(promise.epoch).")
         }
-        if let change = bill.laterMembers {
+        if let change = report.laterMembers {
             lines.append("The members were changed later, by \(change).")
         }
         if later.count > 0 {
             lines.append(
                 "\(later.count.counted("later transaction")), up to \(later.last) of "
                     + "\(HistoryText.time(later.time)), can be seen but not kept:")
-            lines += later.changed.prefix(BillText.pathsShown).map {
+            lines += later.changed.prefix(DataLossText.pathsShown).map {
                 "  " + HistoryText.line($0.bytes)
             }
-            let rest = later.changed.count - BillText.pathsShown
+            let rest = later.changed.count - DataLossText.pathsShown
             if rest > 0 { lines.append("  and \(rest.counted("other znode"))") }
         }
         return lines.joined(separator: "\n")
     }
 
     private static func fields(
-        _ bill: LossBill, _ source: String, _ later: LaterWrites
+        _ report: DataLossReport, _ source: String, _ later: LaterWrites
     ) -> [JSONValue.Field] {
         [
             JSONValue.Field("source", .string(source)),
-            JSONValue.Field("last", .string(bill.last.description)),
-            JSONValue.Field("time", JSONValue(bill.time.map(HistoryText.time))),
-            JSONValue.Field("complete", .bool(bill.isEmpty)),
-            JSONValue.Field("partlyThrough", JSONValue(bill.partlyThrough?.description)),
+            JSONValue.Field("last", .string(report.last.description)),
+            JSONValue.Field("time", JSONValue(report.time.map(HistoryText.time))),
+            JSONValue.Field("complete", .bool(report.isComplete)),
+            JSONValue.Field("partlyThrough", JSONValue(report.partlyThrough?.description)),
             JSONValue.Field(
-                "laterLeader", JSONValue(bill.laterLeader.map { Int($0.epoch.rawValue) })),
+                "laterLeader", JSONValue(report.laterLeader.map { Int($0.epoch.rawValue) })),
             JSONValue.Field(
                 "later",
                 .list(later.changed.map { .string($0.string.description) })),

@@ -3,7 +3,7 @@
 package import AviaryRecords
 
 /// The history that is kept, and what it may lack.
-package struct LossBill: Equatable, Sendable {
+package struct DataLossReport: Equatable, Sendable {
     /// A promise that shows a later leader than those in the history.
     package struct Promise: Equatable, Sendable {
         /// The server that has given the promise.
@@ -11,7 +11,6 @@ package struct LossBill: Equatable, Sendable {
         /// The epoch of the leader.
         package let epoch: Epoch
 
-        /// Makes a promise.
         package init(server: ServerID, epoch: Epoch) {
             self.server = server
             self.epoch = epoch
@@ -27,25 +26,24 @@ package struct LossBill: Equatable, Sendable {
     /// Whether no acknowledged write is missing.
     ///
     /// If not, any acknowledged write after `last` may be missing, and none before it.
-    package var isEmpty: Bool
+    package var isComplete: Bool
     /// The latest leader that a server has promised to follow, if the history knows nothing of it.
     package let laterLeader: Promise?
     /// A change of members after the end of the history, which a server knows to be in force.
     package let laterMembers: Zxid?
     /// The last transaction that the history has a part of, if it has parts of later ones than `last`.
     package let partlyThrough: Zxid?
-    /// Whether an earlier attempt has made this bill, and has begun to replace the data.
+    /// Whether an earlier attempt has made this report, and has begun to replace the data.
     package var isRepeated = false
 
-    /// Makes a bill.
     package init(
-        source: Int, last: Zxid, time: Int64? = nil, isEmpty: Bool, laterLeader: Promise? = nil,
+        source: Int, last: Zxid, time: Int64? = nil, isComplete: Bool, laterLeader: Promise? = nil,
         laterMembers: Zxid? = nil, partlyThrough: Zxid? = nil
     ) {
         self.source = source
         self.last = last
         self.time = time
-        self.isEmpty = isEmpty
+        self.isComplete = isComplete
         self.laterLeader = laterLeader
         self.laterMembers = laterMembers
         self.partlyThrough = partlyThrough
@@ -55,5 +53,5 @@ package struct LossBill: Equatable, Sendable {
     ///
     /// A client whose session goes on would not notice that its last writes are missing. And a part of
     /// the history can have ephemeral znodes of sessions that it does not know.
-    package var endsSessions: Bool { !isEmpty || partlyThrough != nil }
+    package var endsSessions: Bool { !isComplete || partlyThrough != nil }
 }
