@@ -1,4 +1,4 @@
-// A restore that is interrupted while it gives the servers another history.
+// A restore or a recovery that is interrupted while it gives the servers another history.
 
 import AviaryRecords
 import ServerHosts
@@ -77,22 +77,33 @@ private struct StoppedServers {
         try AtomicFile.write(Array(text.utf8), to: directory + "/history", in: files)
     }
 
-    /// Returns the switch of these servers, or of all.
-    func change(in files: any FileSystem, of ids: [Int] = [1, 2, 3]) -> HistorySwitch {
-        HistorySwitch(
-            places: ids.map { id in
-                HistorySwitch.Place(
-                    server: id, directories: directories[id - 1].map { "\(home)/\($0)" },
-                    fileSystem: files)
-            }, markPath: home + "/restoring", launcherFiles: files)
+    func switches(
+        _ reason: HistorySwitch.Reason, in files: any FileSystem, of ids: [Int] = [1, 2, 3]
+    ) -> [HistorySwitch] {
+        ids.map { id in
+            HistorySwitch(
+                reason: reason, server: id,
+                directories: directories[id - 1].map { "\(home)/\($0)" }, fileSystem: files)
+        }
     }
 
-    func begin(_ change: HistorySwitch) throws {
-        try change.prepare { directories, files in
+    /// Returns the restore of these servers, or of all.
+    func change(in files: any FileSystem, of ids: [Int] = [1, 2, 3]) -> RestoreSteps {
+        RestoreSteps(
+            switches: switches(.restore, in: files, of: ids), markPath: home + "/restoring",
+            launcherFiles: files)
+    }
+
+    func prepare(_ switches: [HistorySwitch]) throws {
+        try HistorySwitch.prepare(switches) { directories, files in
             try write("new", directories.snapshots, in: files)
             try write("new", directories.logs, in: files)
             try EpochFiles(directories, in: files).writeCurrent(Epoch(1005))
         }
+    }
+
+    func begin(_ change: RestoreSteps) throws {
+        try prepare(change.switches)
         try change.begin(keepingFormerAs: "before")
     }
 
@@ -226,4 +237,63 @@ func `a server that the others have brought up to date keeps that data`(isEmptie
     #expect(try servers.history("2/version-2") == "later")
     try servers.change(in: servers.files).complete()
     #expect(try servers.history("3/version-2") == "new")
+}
+
+@Test(arguments: [true, false])
+func `an interrupted recovery leaves a server one whole history`(isDead: Bool) throws {
+    var results: Set<String> = []
+    for count in 0... {
+        let servers = try StoppedServers()
+        defer { try? FileTree.remove(servers.home, in: servers.files) }
+        let failing = FailingFiles(after: count, isDead: isDead)
+        do {
+            let switches = servers.switches(.recovery, in: failing, of: [3])
+            try servers.prepare(switches)
+            try switches[0].complete(as: "next")
+        } catch { #expect(error is StorageError) }
+        let (data, log) = (
+            try servers.history("3/version-2"), try servers.history("3-log/version-2")
+        )
+        #expect(data == "none" || data == log, "\(data) and \(log) after \(count) changes")
+        // What the next attempt does before it reads the disk.
+        try servers.switches(.recovery, in: servers.files, of: [3])[0].settle()
+        let result = try servers.history("3/version-2")
+        results.insert(result)
+        for directory in ["3", "3-log"] {
+            #expect(try servers.history("\(directory)/version-2") == result, "after \(count)")
+            guard result == "new" else { continue }
+            #expect(try servers.history("\(directory)/before-recovery-1") == "old")
+            let owner = try DataIdentity.read(in: "\(servers.home)/\(directory)", of: servers.files)
+            #expect(owner?.ensemble == "next")
+        }
+        guard failing.hasFailed else { break }
+    }
+    #expect(results == ["old", "new"])
+}
+
+/// The renames of a recovery in earlier releases, in their order.
+private let earlierRenames = [
+    ("3-log/version-2", "3-log/replaced-by-recovery"),
+    ("3-log/recovering/version-2", "3-log/version-2"),
+    ("3/version-2", "3/replaced-by-recovery"),
+    ("3/recovering/version-2", "3/version-2"),
+    ("3/replaced-by-recovery", "3/before-recovery-1"),
+]
+
+@Test(arguments: 0...earlierRenames.count)
+func `the interrupted recovery of an earlier release leaves no mixture`(count: Int) throws {
+    let servers = try StoppedServers()
+    defer { try? FileTree.remove(servers.home, in: servers.files) }
+    let switches = servers.switches(.recovery, in: servers.files, of: [3])
+    try servers.prepare(switches)
+    for (from, to) in earlierRenames.prefix(count) {
+        try servers.files.rename("\(servers.home)/\(from)", to: "\(servers.home)/\(to)")
+    }
+    try switches[0].settle()
+    for directory in ["3", "3-log"] {
+        #expect(try servers.history("\(directory)/version-2") == (count == 0 ? "old" : "new"))
+        guard count > 0 else { continue }
+        #expect(try servers.history("\(directory)/before-recovery-1") == "old")
+    }
+    #expect(try !servers.names().contains("replaced-by-recovery"))
 }

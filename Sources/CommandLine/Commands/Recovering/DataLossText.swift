@@ -28,7 +28,9 @@ struct DataLossText: Equatable {
         fields = DataLossText.fields(report, source, later)
     }
 
-    private static func text(_ report: DataLossReport, _ source: String, _ later: LaterWrites) -> String {
+    private static func text(_ report: DataLossReport, _ source: String, _ later: LaterWrites)
+        -> String
+    {
         let time = report.time.map { " of \(HistoryText.time($0))" } ?? ""
         var lines = [
             "The best history that is left is that of \(source). It ends with \(report.last)\(time)."

@@ -76,7 +76,7 @@ struct ManagedRecovery {
                 continue
             }
             do throws(StorageError) {
-                if folder.nextIdentity != nil { try DataSwitch(files).settle() }
+                if folder.nextIdentity != nil { try HistorySwitch(.recovery, of: files).settle() }
             } catch {
                 disks.miss(id, because: "\(error.path) \(error.message)")
                 continue
@@ -111,7 +111,8 @@ struct ManagedRecovery {
             if let attempt = disaster.attempt, report.isRepeated {
                 noteLater(disks, than: &report, attempt)
             }
-            return Finding(disks: disks, report: report, known: report.isRepeated ? note?.text : nil)
+            return Finding(
+                disks: disks, report: report, known: report.isRepeated ? note?.text : nil)
         } catch {
             if case .returned = error { throw error }
             throw RecoveryRefusal(
@@ -192,7 +193,9 @@ struct ManagedRecovery {
         do {
             // A majority may have come back, and written something.
             let last = running.isEmpty ? first : try look()
-            guard last.report.last == first.report.last, last.report.isComplete == first.report.isComplete else {
+            guard last.report.last == first.report.last,
+                last.report.isComplete == first.report.isComplete
+            else {
                 throw LauncherError("the data has changed at this moment. Type the same again")
             }
             let text = last.text
@@ -221,7 +224,8 @@ struct ManagedRecovery {
             }
             let hasNewHistory = replaced.contains(id)
             do {
-                try DataSwitch(files).withdraw(to: folder.identity, hasNewHistory: hasNewHistory)
+                try HistorySwitch(.recovery, of: files).withdraw(
+                    to: folder.identity, hasNewHistory: hasNewHistory)
             } catch  where !hasNewHistory {
                 // One disk that is still lost must not stop a majority.
                 Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
@@ -256,21 +260,16 @@ struct ManagedRecovery {
         let (spec, notes) = try nextSpec()
         notes.forEach(Program.note)
         try UnusedSuccessors(folder: folder, last: best.last).begin(spec, after: found.spec)
-        let switches = spec.servers.map {
-            DataSwitch(ServerFolder($0, of: spec, in: folder.path))
-        }
+        let servers = ServerFolder.all(of: spec, in: folder.path)
         // Docker and systemd would start a crashed server again while it gets other data.
         found.dismantle()
         try folder.noteCopies()
-        do {
-            for each in switches { try each.prepare(history.write) }
-        } catch {
-            // The disk may be full.
-            for each in switches { each.abandon() }
-            throw error
-        }
+        try HistorySwitch.prepare(servers.map { HistorySwitch(.recovery, of: $0) }, history.write)
         let identity = try folder.prepareNextIdentity(noting: noted(finding, text).line)
-        for each in switches { try each.complete(as: identity) }
+        for files in servers {
+            try HistorySwitch(.recovery, of: files).complete(as: identity)
+            try files.forgetMembers()
+        }
         try folder.forgetCopies()
         try found.forgetRestore()
         try retireLost(at: best.last)
@@ -360,5 +359,18 @@ struct ManagedRecovery {
 
     private func site(of server: ServerSpec) -> any ServerSite {
         ServerFolder(server, of: found.spec, in: folder.path).site
+    }
+}
+
+extension ServerFolder {
+    /// Deletes the lists of the former members, so that the server takes those of the spec.
+    fileprivate func forgetMembers() throws {
+        for (directory, prefix) in [(path, "zoo.cfg"), (dataDirectory, "zoo.cfg.dynamic.")]
+        where try fileSystem.exists(directory) {
+            for name in try fileSystem.list(directory) where name.hasPrefix(prefix) {
+                try fileSystem.remove("\(directory)/\(name)")
+            }
+        }
+        try hasJoined()
     }
 }

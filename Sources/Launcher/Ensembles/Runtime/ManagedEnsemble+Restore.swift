@@ -1,6 +1,8 @@
-// Restores the data of all servers, also after an interruption.
+// Restores the data of all servers. If `restore` is killed, the next start completes it, or deletes
+// what it has prepared: see `settleHistory`.
 
 import Messages
+internal import AviaryRecords
 internal import ServerHosts
 internal import Specs
 package import Storage
@@ -27,16 +29,10 @@ extension EnsembleFolder {
 }
 
 extension ManagedEnsemble {
-    private func historySwitch(_ chosen: [ServerFolder]) -> HistorySwitch {
-        HistorySwitch(
-            places: chosen.map { files in
-                let logs = files.server.dataLogDir ?? files.dataDirectory
-                return HistorySwitch.Place(
-                    server: files.server.id,
-                    directories: [files.dataDirectory]
-                        + (logs == files.dataDirectory ? [] : [logs]),
-                    fileSystem: files.fileSystem)
-            }, markPath: folder.restorePath, launcherFiles: POSIXFileSystem())
+    private func restoreSteps(_ chosen: [ServerFolder]) -> RestoreSteps {
+        RestoreSteps(
+            switches: chosen.map { HistorySwitch(.restore, of: $0) }, markPath: folder.restorePath,
+            launcherFiles: POSIXFileSystem())
     }
 
     /// Gives all servers the history that `write` writes.
@@ -47,9 +43,9 @@ extension ManagedEnsemble {
         keepingFormerAs name: String,
         _ write: (DataDirectories, any FileSystem) throws -> Void
     ) throws {
-        let whole = historySwitch(servers)
+        let whole = restoreSteps(servers)
         try folder.noteCopies()
-        try whole.prepare(write)
+        try HistorySwitch.prepare(whole.switches, write)
         try whole.begin(keepingFormerAs: name)
         try whole.complete()
         try whole.end()
@@ -68,10 +64,8 @@ extension ManagedEnsemble {
         RemoteSite.connect(servers)
         let reachable = servers.filter { $0.site.problem == nil }
         for files in reachable {
-            for directory in [files.dataDirectory, files.server.dataLogDir ?? files.dataDirectory] {
-                for name in ["restoring", "recovering"] {
-                    try FileTree.removeIfThere("\(directory)/\(name)", of: files.fileSystem)
-                }
+            for reason in HistorySwitch.Reason.allCases {
+                try HistorySwitch(reason, of: files).removeStaged()
             }
         }
         // A recovery also prepares servers that are no members yet.
@@ -90,13 +84,13 @@ extension ManagedEnsemble {
         guard folder.hasOpenRestore else { return }
         RemoteSite.connect(servers)
         let reachable = servers.filter { $0.site.problem == nil }
-        let left = historySwitch(reachable)
+        let left = restoreSteps(reachable)
         let waiting = try left.waiting
         for files in reachable
         where waiting.contains(files.server.id) && ServerProcess(files).pid != nil {
             throw LauncherError(
                 "server \(files.server.id) runs with the data from before an interrupted restore. "
-                    + "Stop it first: aviary down --ensemble \(folder.name)")
+                    + "Stop it first: \(run: .down, "--ensemble", folder.name)")
         }
         try left.complete()
         if reachable.count == servers.count { try left.end() }
@@ -104,6 +98,157 @@ extension ManagedEnsemble {
 
     /// Forgets an interrupted restore, because all servers have got other data since then.
     package func forgetRestore() throws {
-        if folder.hasOpenRestore { try historySwitch(servers).end() }
+        if folder.hasOpenRestore { try restoreSteps(servers).end() }
+    }
+}
+
+/// The order in which a restore gives all servers another history, or none of them.
+///
+/// If servers with different histories start, acknowledged writes are lost. So a restore has these
+/// steps, and it can be interrupted between any two operations:
+///
+/// 1. The new history is written beside the present one of every server, into `restoring`.
+/// 2. A mark in the launcher's folder says that the switch goes on. From now on, every start
+///    completes it first.
+/// 3. All servers put their present history away.
+/// 4. All servers get the new one. So a server that the user starts by hand never finds the former
+///    history while another one has the new one.
+/// 5. The mark loses these servers. It stays as long as there are others, on hosts that cannot be
+///    reached.
+struct RestoreSteps {
+    /// What the mark says.
+    private struct Mark {
+        /// The name under which the former history stays in each directory.
+        var formerName: String
+        /// The ids of the servers that do not have the new history yet.
+        var servers: Set<Int>
+        /// The epoch of the new history; nil if it is unknown.
+        var epoch: Epoch?
+
+        var text: String {
+            let words = [formerName] + servers.sorted().map(String.init)
+            // Earlier releases ignore this word.
+            return (words + (epoch.map { ["epoch=\($0.rawValue)"] } ?? []))
+                .joined(separator: " ") + "\n"
+        }
+
+        init(_ formerName: String, _ servers: Set<Int>, _ epoch: Epoch?) {
+            (self.formerName, self.servers, self.epoch) = (formerName, servers, epoch)
+        }
+
+        init?(_ text: String) {
+            let words = text.split { $0 == " " || $0.isNewline }
+            guard let name = words.first, !name.contains("/") else { return nil }
+            let epoch = words.first { $0.hasPrefix("epoch=") }.flatMap { Int32($0.dropFirst(6)) }
+            self.init(
+                String(name), Set(words.dropFirst().compactMap { Int($0) }),
+                epoch.map { Epoch($0) })
+        }
+    }
+
+    let switches: [HistorySwitch]
+    /// The path of the mark.
+    let markPath: String
+    /// The file system of the launcher.
+    let launcherFiles: any FileSystem
+
+    /// Whether a switch was begun and is not complete.
+    var isOpen: Bool {
+        get throws(StorageError) { try launcherFiles.exists(markPath) }
+    }
+
+    /// Decides that all servers get the new history.
+    func begin(keepingFormerAs name: String) throws(StorageError) {
+        let epoch = switches.first.flatMap { $0.epoch(staged: true) }
+        let mark = Mark(name, Set(switches.map(\.server)), epoch)
+        do throws(StorageError) {
+            try LauncherFile.write(mark.text, to: markPath, in: launcherFiles)
+        } catch {
+            // The mark may be there nevertheless. Then it needs the new history.
+            if (try? forget()) != nil { abandon() }
+            throw error
+        }
+    }
+
+    /// Gives the servers the new history, as far as they do not have it.
+    ///
+    /// Does nothing if no switch is open. If a server is not among `switches`, `end` must not follow.
+    func complete() throws(StorageError) {
+        guard var mark = try readMark() else { return }
+        let left = switches.filter { mark.servers.contains($0.server) }
+        let epoch = epoch(of: mark)
+        let waiting = left.filter { !$0.hasJoined(epoch) }
+        for each in waiting { try each.putAway(as: mark.formerName) }
+        for each in waiting { try each.takeNew() }
+        // Whatever happens to their data from now on, it is no part of this switch.
+        mark.servers.subtract(left.map(\.server))
+        if mark.servers.isEmpty {
+            try forget()
+        } else if !left.isEmpty {
+            try LauncherFile.write(mark.text, to: markPath, in: launcherFiles)
+        }
+        for each in left { each.abandon() }
+    }
+
+    /// The servers that have their former history, although the new one is ready.
+    var waiting: [Int] {
+        get throws(StorageError) {
+            guard let mark = try readMark() else { return [] }
+            let epoch = epoch(of: mark)
+            var found: [Int] = []
+            for each in switches
+            where mark.servers.contains(each.server) && !each.hasJoined(epoch) {
+                if try each.isWaiting { found.append(each.server) }
+            }
+            return found
+        }
+    }
+
+    /// Returns the epoch of the new history; nil if it is unknown.
+    private func epoch(of mark: Mark) -> Epoch? {
+        // An earlier release has not noted it, but the servers that have the new history tell it.
+        mark.epoch
+            ?? switches.filter { $0.hasPutAway(mark.formerName) }.compactMap { $0.epoch() }.min()
+    }
+
+    /// Reads the mark; nil if no switch is open.
+    private func readMark() throws(StorageError) -> Mark? {
+        guard let bytes = try AtomicFile.read(markPath, in: launcherFiles) else { return nil }
+        guard let mark = Mark(String(decoding: bytes, as: UTF8.self)) else {
+            throw StorageError(
+                .damaged, "does not say which restore was interrupted", path: markPath,
+                advice: "type the restore again")
+        }
+        return mark
+    }
+
+    /// Ends a switch after all servers have the new history.
+    func end() throws(StorageError) {
+        try forget()
+        abandon()
+    }
+
+    /// Deletes the mark.
+    private func forget() throws(StorageError) {
+        guard try isOpen else { return }
+        try launcherFiles.remove(markPath)
+        let folder = markPath.split(separator: "/").dropLast().reduce("") { $0 + "/" + $1 }
+        try launcherFiles.syncDirectory(folder)
+    }
+
+    /// Removes what `prepare` has written, and what is left of its folders.
+    private func abandon() {
+        for each in switches { each.abandon() }
+    }
+}
+
+extension HistorySwitch {
+    /// Whether the server has the new history.
+    ///
+    /// It may have got that from the others, with what came after it: its host came back and started it,
+    /// with an empty disk or with its former data.
+    fileprivate func hasJoined(_ epoch: Epoch?) -> Bool {
+        guard let epoch, let own = self.epoch() else { return false }
+        return own >= epoch
     }
 }

@@ -101,7 +101,8 @@ final class Disasters {
             return simulation.fail("\(path) is lost, but the report denies a loss")
         }
         if report.isComplete, lastWrite > report.last {
-            return simulation.fail("\(lastWrite) is lost after \(report.last), but the report denies a loss")
+            return simulation.fail(
+                "\(lastWrite) is lost after \(report.last), but the report denies a loss")
         }
         for path in lost {
             // An earlier creation of the same znode was given up.
@@ -121,7 +122,9 @@ final class Disasters {
     }
 
     /// Starts a new server from the history of a report, and compares it with the report.
-    private func recover(_ report: DataLossReport, _ left: [Wreck], _ simulation: EnsembleSimulation) {
+    private func recover(
+        _ report: DataLossReport, _ left: [Wreck], _ simulation: EnsembleSimulation
+    ) {
         hasSuccessor = true
         let kept = left[report.source]
         let next: Successor
