@@ -140,7 +140,7 @@ let package = Package(
                 "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "CChecksum",
                 "Certificates", "Configuration", "ConsolePage", "Crypto", "Formats",
                 "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
-                "Quorum", "ServerCore", "ServerProbes", "Storage",
+                "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
             ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(
@@ -339,7 +339,8 @@ let package = Package(
             "Launcher/LauncherTests",
             [
                 "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Ensembles",
-                "Runtimes", "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "Formats", "Messages", "Runtimes", "ServerHosts", "ServerProbes", "Specs",
+                "Storage", "SystemCalls",
             ]),
         tests(
             "Operations/BackupsTests",

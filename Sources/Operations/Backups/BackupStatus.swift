@@ -1,6 +1,6 @@
 internal import DataHistory
 package import EnsemblePlan
-import Formats
+package import Formats
 internal import ServerHosts
 internal import ServerProbes
 internal import Storage

@@ -1,7 +1,7 @@
 // Finds the running server of this container among the processes. Only the server's own arguments
 // show which zoo.cfg it uses.
 
-import Messages
+package import Messages
 internal import ServerHosts
 internal import ServerProbes
 package import Specs

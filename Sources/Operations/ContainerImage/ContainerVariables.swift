@@ -1,7 +1,7 @@
 // The environment that makes the entrypoint run the servers of a spec. This is the reverse of
 // ContainerEnvironment, with the same table of names.
 
-import Messages
+package import Messages
 internal import ServerHosts
 package import Specs
 

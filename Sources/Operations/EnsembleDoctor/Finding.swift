@@ -1,5 +1,5 @@
 package import EnsemblePlan
-import Formats
+package import Formats
 
 /// A problem, or a risk of one: what is wrong, why it matters, and the command that repairs it.
 package struct Finding: Equatable, Sendable {

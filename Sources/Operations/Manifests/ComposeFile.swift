@@ -1,7 +1,7 @@
 // Writes an ensemble as a compose file, in the form of the files in compose/.
 
 internal import ContainerImage
-import Messages
+package import Messages
 internal import ServerHosts
 package import Specs
 

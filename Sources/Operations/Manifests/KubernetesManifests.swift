@@ -6,7 +6,7 @@ import Configuration
 internal import ContainerImage
 internal import Ensembles
 import Formats
-import Messages
+package import Messages
 internal import ServerHosts
 package import Specs
 

@@ -1,7 +1,7 @@
 // Writes a systemd unit for each server, with the server's whole configuration.
 
 internal import ContainerImage
-import Messages
+package import Messages
 internal import ServerHosts
 package import Specs
 

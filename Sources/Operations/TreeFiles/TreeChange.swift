@@ -1,7 +1,7 @@
 internal import AviaryJute
 package import AviaryRecords
 package import EnsemblePlan
-import Formats
+package import Formats
 
 /// A difference between a folder and an ensemble, as what an import does about it.
 package struct TreeChange: Equatable, Sendable {

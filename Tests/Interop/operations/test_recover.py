@@ -1,4 +1,4 @@
-"""`aviary recover`: a majority of the disks is permanently lost. The bill says what may be missing, and the ensemble serves again."""
+"""`aviary recover`: a majority of the disks is permanently lost. The data loss report says what may be missing, and the ensemble serves again."""
 import json
 import re
 import shlex
@@ -221,20 +221,20 @@ def test_the_first_bill_counts_after_an_interruption(aviary, kazoo, count):
     findings = json.loads(aviary("doctor", "--json")[1])
     assert [each["code"] for each in findings] == ["recovery-interrupted"], findings
     shutil.rmtree(obstacle.parent)
-    bill = out.splitlines()[:2]
-    assert aviary.do("recover", "--lost", lost, "--plan").splitlines()[:2] == bill
-    # Programs get the bill from every attempt, too.
+    report = out.splitlines()[:2]
+    assert aviary.do("recover", "--lost", lost, "--plan").splitlines()[:2] == report
+    # Programs get the report from every attempt, too.
     code, out, err = aviary("recover", "--lost", lost, "--json")
     assert code == 1 and "nothing was changed" in err and not json.loads(out)["complete"], out + err
-    assert json.loads(out)["last"] in bill[0] and bill[1] in err, out + err
+    assert json.loads(out)["last"] in report[0] and report[1] in err, out + err
     note = (aviary.home / "identity.next").read_text()
-    assert aviary.do(*words).splitlines()[:2] == bill
+    assert aviary.do(*words).splitlines()[:2] == report
     # So the program leaves the files if it is killed when only the new identity and the start are left.
     aviary.do("down")
     (aviary.home / "identity.next").write_text(note)
     shutil.copy(aviary.home / "identity.former", aviary.home / "identity")
     assert "aviary recover --ensemble orders --lost" in aviary("up", "--detach", "--ensemble", "orders")[2]
-    assert aviary.do(*words).splitlines()[:2] == bill
+    assert aviary.do(*words).splitlines()[:2] == report
     assert kazoo(aviary.addresses()).get("/8")[0] == b"1"
 
 

@@ -2,6 +2,7 @@
 
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import EnsemblePlan

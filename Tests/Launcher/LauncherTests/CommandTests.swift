@@ -5,6 +5,7 @@ import AviaryRecords
 import Dispatch
 import Foundation
 import Storage
+import SystemCalls
 import Testing
 
 @testable import Ensembles

@@ -1,11 +1,12 @@
 // Verbs that edit the desired state, and saved plans.
 
 import AviaryRecords
+import Messages
 import Testing
 
+@testable import EnsemblePlan
 @testable import Ensembles
 @testable import Runtimes
-@testable import EnsemblePlan
 @testable import Specs
 
 /// Returns the desired state of `count` servers on this machine; other programs use the ports in

@@ -1,8 +1,9 @@
 // The ensemble that a command means if it names none.
 
-import Ensembles
 import AviaryRecords
+import Ensembles
 import Foundation
+import Messages
 import Testing
 
 @testable import Specs

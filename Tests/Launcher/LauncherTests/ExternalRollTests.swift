@@ -2,11 +2,13 @@
 
 import AviaryRecords
 import Foundation
+import Messages
+import SystemCalls
 import Testing
 
+@testable import EnsemblePlan
 @testable import Ensembles
 @testable import Runtimes
-@testable import EnsemblePlan
 @testable import ServerProbes
 @testable import Specs
 

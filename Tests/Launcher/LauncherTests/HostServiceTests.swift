@@ -1,6 +1,7 @@
 // The messages between launcher and host, and the settings of a spec for its runtime.
 
 import Foundation
+import Messages
 import Testing
 
 @testable import Ensembles

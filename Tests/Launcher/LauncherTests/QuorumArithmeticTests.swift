@@ -1,5 +1,6 @@
 // How many servers may fail, compared with results that were computed by hand.
 
+import Configuration
 import Testing
 
 @testable import EnsemblePlan

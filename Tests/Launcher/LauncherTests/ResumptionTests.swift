@@ -1,10 +1,12 @@
 // How `up` handles an edited spec, and what plans say about edited settings.
 
 import AviaryRecords
+import Configuration
+import Messages
 import Testing
 
-@testable import Ensembles
 @testable import EnsemblePlan
+@testable import Ensembles
 @testable import ServerHosts
 @testable import Specs
 

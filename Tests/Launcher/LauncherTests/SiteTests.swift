@@ -1,6 +1,7 @@
 // The launcher's assumptions about docker, ssh, login shells and systemd.
 
 import Foundation
+import Messages
 import Testing
 
 @testable import ServerHosts

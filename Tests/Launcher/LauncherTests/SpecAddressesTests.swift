@@ -1,12 +1,13 @@
 // The addresses at which servers listen, and the ports that follow from the first one.
 
 import AviaryRecords
+import Formats
 import Foundation
 import Storage
 import Testing
 
-@testable import Ensembles
 @testable import EnsemblePlan
+@testable import Ensembles
 @testable import ServerHosts
 @testable import Specs
 

@@ -1,10 +1,11 @@
 // The spec of a running ensemble, the file that it came from, and ids that were used before.
 
 import Foundation
+import Messages
 import Testing
 
-@testable import Ensembles
 @testable import EnsemblePlan
+@testable import Ensembles
 @testable import Specs
 
 private func parsed(_ text: String) throws -> EnsembleSpec {

@@ -1,5 +1,7 @@
 import EnsemblePlan
+import Formats
 import Foundation
+import Messages
 import ServerProbes
 import Specs
 import Testing

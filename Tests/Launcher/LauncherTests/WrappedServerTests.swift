@@ -2,6 +2,7 @@
 // behind.
 
 import Foundation
+import SystemCalls
 import Testing
 
 @testable import ServerHosts

@@ -1,8 +1,8 @@
 // Restores the data of all servers. If `restore` is killed, the next start completes it, or deletes
 // what it has prepared: see `settleHistory`.
 
-import Messages
 internal import AviaryRecords
+import Messages
 internal import ServerHosts
 internal import Specs
 package import Storage
@@ -90,7 +90,7 @@ extension ManagedEnsemble {
         where waiting.contains(files.server.id) && ServerProcess(files).pid != nil {
             throw LauncherError(
                 "server \(files.server.id) runs with the data from before an interrupted restore. "
-                    + "Stop it first: \(run: .down, "--ensemble", folder.name)")
+                    ++ "Stop it first: \(run: .down, "--ensemble", folder.name)")
         }
         try left.complete()
         if reachable.count == servers.count { try left.end() }

@@ -4,6 +4,7 @@ import NIOCore
 import NIOPosix
 package import ServerProbes
 import Storage
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

@@ -1,5 +1,6 @@
 import AviaryRecords
 package import ServerCore
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

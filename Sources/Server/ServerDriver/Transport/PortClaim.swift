@@ -3,6 +3,7 @@
 
 import NIOCore
 import ServerProbes
+import SystemCalls
 
 #if canImport(Darwin)
     import Darwin

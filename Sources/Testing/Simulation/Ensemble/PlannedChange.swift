@@ -2,6 +2,7 @@
 // steps, and sometimes replaces the operator by one that knows nothing of the earlier steps.
 
 import AviaryRecords
+import Configuration
 import EnsemblePlan
 
 /// An operator that changes the members of an ensemble in ten stages.
