@@ -200,6 +200,8 @@ let package = Package(
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
                 "Formats", "Messages", "ServerProbes", "Specs", "Storage",
             ]),
+        // Replaces Apache ZooKeeper's servers by Aviary's, and back
+        module("Operations/Takeover", []),
         // Running copies of an ensemble's history
         module(
             "Operations/Backups",

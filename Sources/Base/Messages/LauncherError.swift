@@ -8,6 +8,8 @@ package struct LauncherError: Error, CustomStringConvertible, Sendable {
         case misused
         /// The spec or another file is wrong.
         case wrong
+        /// The input lacks something that only a server can tell that does not answer now.
+        case unanswered
         /// There is no such ensemble, or it has no quorum.
         case unreachable
         /// A signal has ended the operation; the same command continues it.

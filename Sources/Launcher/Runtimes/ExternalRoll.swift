@@ -1,7 +1,7 @@
-// A rolling restart of servers that another tool has started: the order, and how each one restarts.
+// A rolling restart of servers that another tool has started, and which of them are left.
 
 import AviaryJute
-internal import AviaryRecords
+package import AviaryRecords
 internal import EnsemblePlan
 package import Ensembles
 package import Messages
@@ -13,39 +13,29 @@ import SystemCalls
 /// Servers that restart one after the other.
 ///
 /// The order, the margin before each restart and the wait after it are the same as in every change.
-/// This type only restarts one server and detects the restart. It stores nothing except a lock: if
-/// a roll is killed, the servers that have not restarted are those that it had not reached.
+/// A ``ServerRestarter`` restarts each server. The roll stores nothing except a lock: if it is
+/// killed, the servers that have not restarted are those that it had not reached.
 package final class ExternalRoll {
-    /// The way in which a server is restarted.
-    package enum Means {
-        /// A shell command, with `AVIARY_ID`, `AVIARY_HOST` and `AVIARY_CLIENT` in its environment.
-        case command(String)
-        /// The operator restarts the server, without a time limit.
-        case person
-        /// The launcher itself replaces the server, whatever has started it.
-        case services(TakeoverHosts)
-    }
-
     /// The product that every server has at the end; nil if each server keeps its own.
-    let product: ServerProduct?
+    package let product: ServerProduct?
 
     /// Other addresses of the servers, by id, for a launcher that cannot reach those of the members.
     package var doors: [Int: ServerPlace] = [:]
 
-    let spec: EnsembleSpec
-    private let means: Means
-    private let seconds: Double
+    package let spec: EnsembleSpec
+    private let restarter: any ServerRestarter
+    let seconds: Double
     private let home: String
-    private var lock: RollLock?
-    private let again: ([Int]) -> String
+    private(set) var lock: RollLock?
+    private let again: ([Int]) -> Remedy
     private var specFile = "SPEC"
-    private var isInterrupted: () -> Bool = { false }
-    private var tell: (ChangeProgress) -> Void = { _ in }
+    private(set) var isInterrupted: () -> Bool = { false }
+    private(set) var tell: (ChangeProgress) -> Void = { _ in }
     /// The ids of the servers that have not restarted yet, ascending.
-    package internal(set) var left: [Int]
+    package private(set) var left: [Int]
     /// The versions of those servers of Aviary that an earlier takeover has started with another
     /// program, by id.
-    var outdated: [Int: String] = [:]
+    private var outdated: [Int: String] = [:]
 
     private var restarted: Set<ServerID> = []
     /// A server that has restarted with the product that it had before.
@@ -59,8 +49,8 @@ package final class ExternalRoll {
     /// remaining servers.
     package init(
         _ spec: EnsembleSpec, _ ids: [Int] = [], to product: ServerProduct? = nil,
-        by means: Means, seconds: Double, home: EnsembleHome,
-        again: @escaping ([Int]) -> String
+        by restarter: any ServerRestarter, seconds: Double, home: EnsembleHome,
+        again: @escaping ([Int]) -> Remedy
     ) throws(LauncherError) {
         let known = spec.servers.map(\.id)
         if let unknown = ids.first(where: { !known.contains($0) }) {
@@ -71,7 +61,7 @@ package final class ExternalRoll {
         }
         self.spec = spec
         self.product = product
-        self.means = means
+        self.restarter = restarter
         self.seconds = seconds
         self.home = home.path
         self.again = again
@@ -98,18 +88,15 @@ package final class ExternalRoll {
                     "another roll of \(spec.name) still runs on this machine, or the last command "
                         + "of an interrupted one: this roll waits until it ends"))
         }
-        if case .services(let hosts) = means { try settle(hosts) }
+        try restarter.begin(self)
     }
 
-    /// Lets the hosts forget what a completed takeover needs no more.
-    func finish() {
-        if case .services(let hosts) = means, product == .apache { forget(hosts) }
-    }
+    func finish() { restarter.finish(self) }
 
     func end() { lock = nil }
 
     /// The command that restarts the remaining servers.
-    var resume: String { again(left) }
+    package var resume: Remedy { again(left) }
 
     /// Records which product answers for a server.
     func observed(_ id: ServerID, _ running: ServerProduct?) {
@@ -124,187 +111,67 @@ package final class ExternalRoll {
         }
     }
 
+    /// Records what the host of a server knows, which can be more than the server answers.
+    ///
+    /// `version` is that of an outdated program of the desired product.
+    package func learn(of id: Int, isDone: Bool, outdated version: String?) {
+        outdated[id] = version
+        if isDone { left.removeAll { $0 == id } }
+        if version != nil, !left.contains(id) { left = (left + [id]).sorted() }
+    }
+
+    /// Returns why a server restarts.
+    func pending(_ id: ServerID, running: String?) -> [SettingChange] {
+        guard let product else { return [] }
+        if let version = outdated[id.number] {
+            return [SettingChange("program", version, "this one")]
+        }
+        return [SettingChange("product", running ?? "unknown", product.name)]
+    }
+
     /// Throws if a server has come back with the product that it had before.
     func checkProducts() throws(LauncherError) {
         guard let unchanged, let product else { return }
         throw LauncherError(
             .failed,
-            "server \(unchanged) has restarted, but it is not \(product.name)'s. Nothing more is "
-                + "changed. Make sure that nothing starts the old server again. To go on: "
-                + resume)
+            """
+            server \(unchanged) has restarted, but it is not \(product.name)'s. Nothing more is \
+            changed. Make sure that nothing starts the old server again. To go on: \(resume)
+            """)
     }
 
     /// Restarts a server, and returns when the restart was detected.
     func restart(
         _ member: Member, at place: ServerPlace, _ step: ChangeStep, _ view: EnsembleView
     ) throws {
-        let watch = RestartWatch(place)
-        defer { watch.end() }
-        let before = settings(at: place)
-        switch means {
-        case .command(let command):
-            // An interruption does not stop a command that already runs.
-            try run(command, member, place) { tell(.awaiting(step, lag: nil)) }
-            try awaitRestart(watch, of: member, at: place, step)
-        case .services(let hosts):
-            tell(.awaiting(step, lag: nil))
-            try replace(member, at: place, through: hosts)
-            try awaitRestart(watch, of: member, at: place, step)
-        case .person:
-            tell(.note(request(member, place, view)))
-            // The operator of a takeover ends one server, and may need time for the other one.
-            while !watch.hasSeenRestart || (product != nil && !answers(place)) {
-                if isInterrupted() { throw ChangeApplier.Interruption() }
-                tell(.awaiting(step, lag: nil))
-                MonotonicClock.sleep(milliseconds: 20)
-            }
-        }
+        let turn = RollTurn(self, member, at: place, step, role: view.server(member.id)?.mode)
+        defer { turn.watch.end() }
+        try restarter.restart(turn)
         left.removeAll { $0 == member.id.number }
         outdated[member.id.number] = nil
         restarted.insert(member.id)
-        if let before { try compare(before, of: member, at: place) }
-    }
-
-    /// Waits until the server of a completed command has restarted.
-    private func awaitRestart(
-        _ watch: RestartWatch, of member: Member, at place: ServerPlace, _ step: ChangeStep
-    ) throws {
-        let begun = MonotonicClock.seconds()
-        while !watch.hasSeenRestart {
-            guard MonotonicClock.seconds() - begun < seconds else {
-                throw unmoved(member.id, place)
-            }
-            // The restart is seen a moment later. Until then, this server would be named as one
-            // that must still be restarted.
-            if isInterrupted(), MonotonicClock.seconds() - begun > 2 {
-                throw ChangeApplier.Interruption()
-            }
-            tell(.awaiting(step, lag: nil))
-            MonotonicClock.sleep(milliseconds: 10)
-        }
-    }
-
-    private func run(
-        _ command: String, _ member: Member, _ place: ServerPlace, tick: () -> Void
-    ) throws(LauncherError) {
-        let descriptor = lock?.descriptor ?? -1
-        let variables =
-            [
-                "AVIARY_ID=\(member.id)", "AVIARY_HOST=\(host(of: member))",
-                "AVIARY_CLIENT=\(place.text)",
-            ] + (product.map { ["AVIARY_PRODUCT=\($0)"] } ?? [])
-        var isSaid = false
-        let result = ShellCommand.run(command, variables, holding: descriptor, seconds: seconds) {
-            tick()
-            guard !isSaid, isInterrupted() else { return }
-            isSaid = true
-            tell(.note("interrupted: waiting until the command for server \(member.id) has ended"))
-        }
-        guard result.code != 0 else { return }
-        let ending =
-            switch result.code {
-            case CommandResult.tookTooLong:
-                "has not ended after \(Int(seconds)) s, and was stopped with all that it had started. "
-                    + "It must leave the server in the background"
-            case 129..<193: "was ended by signal \(result.code - 128)"
-            default: "ended with exit status \(result.code)"
-            }
-        throw LauncherError(
-            .failed,
-            "the command to restart server \(member.id) \(ending)\(said(result)). Nothing more is "
-                + "restarted. Check server \(member.id). To go on: \(resume)")
-    }
-
-    /// Returns the last lines that a command has printed.
-    private func said(_ result: CommandResult) -> String {
-        let lines = result.output.split(separator: "\n").suffix(20).map { "\n  \($0)" }
-        return lines.isEmpty ? ", and printed nothing" : ":\(lines.joined())\nThat was its output"
-    }
-
-    private func unmoved(_ id: ServerID, _ place: ServerPlace) -> LauncherError {
-        LauncherError(
-            .failed,
-            "the command succeeded, but after \(Int(seconds)) s server \(id) at \(place.text) "
-                + "still answers as before: it was not restarted. Nothing more is restarted. "
-                + "Correct the command: it must restart the server with the id $AVIARY_ID. To go "
-                + "on: \(resume)")
     }
 
     /// Returns the error for a server that is not up to date, whether this roll has restarted it or
     /// not.
     func missing(_ id: ServerID, _ place: String, _ limit: String) -> LauncherError {
-        let rest =
+        let rest: Message =
             left.isEmpty && product == nil
-            ? "To see when all are up to date: aviary plan \(specFile)" : "To go on: \(resume)"
+            ? "To see when all are up to date: \(run: .plan, specFile)" : "To go on: \(resume)"
         return LauncherError(
-            .failed,
-            "server \(id)\(place) \(restarted.contains(id) ? "has restarted, and " : "")is not up "
-                + "to date \(limit). Nothing more is restarted. Its log says why. Start it, with "
-                + "the old program if the new one fails, and add srvr to its "
-                + "4lw.commands.whitelist. \(rest)"
-        )
-    }
-}
-
-extension ExternalRoll {
-    /// Returns the settings of a server of this machine that a person or a command replaces by Aviary.
-    ///
-    /// With `--services`, each host compares the settings itself.
-    private func settings(at place: ServerPlace) -> RunningSettings? {
-        if case .services = means { return nil }
-        guard product == .aviary else { return nil }
-        return LocalServer.find(atClientPort: place.port, of: place.host)
-            .flatMap { RunningSettings(of: $0) }
-    }
-
-    /// Throws if the new server has other settings than the old one had.
-    private func compare(
-        _ before: RunningSettings, of member: Member, at place: ServerPlace
-    ) throws(LauncherError) {
-        guard let names = settings(at: place).flatMap({ before.differences(to: $0) }) else {
-            return
-        }
-        throw LauncherError(
-            .failed,
-            "server \(member.id) has other settings than before: \(names). Nothing more is replaced. "
-                + "Restart it in the folder of the old server, and with the -D options of that one in "
-                + "AVIARY_JVMFLAGS. To go on: \(resume)")
-    }
-
-    func answers(_ place: ServerPlace) -> Bool {
-        ServerPlace.summaries([place])[0].product != nil
+            """
+            server \(id)\(place) \(restarted.contains(id) ? "has restarted, and " : "")is not up \
+            to date \(limit). Nothing more is restarted. Its log says why. Start it, with the old \
+            program if the new one fails, and add srvr to its 4lw.commands.whitelist. \(rest)
+            """)
     }
 
     /// The host of a server.
     ///
     /// A server's own configuration may have a wildcard there.
-    func host(of member: Member) -> String {
+    package func host(of member: Member) -> String {
         if let door = doors[member.id.number] { return door.host }
         let own = spec.servers.first { $0.id == member.id.number }?.host
         return own ?? member.quorum.host.description
-    }
-
-    /// Returns what the operator must do with a server.
-    private func request(_ member: Member, _ place: ServerPlace, _ view: EnsembleView) -> String {
-        let role = view.server(member.id)?.mode.map { ", which is \($0.phrase)" } ?? ""
-        let address = "on \(host(of: member)) (clients at \(place.text))"
-        guard let product else {
-            return "restart server \(member.id) now\(role), \(address). This command waits until "
-                + "it has restarted. Ctrl-C ends it"
-        }
-        let words = ServerReplacement(of: place, by: product).text
-        return "replace server \(member.id) now\(role), \(address).\n\(words)\nThis command waits "
-            + "until \(product.name) answers. Ctrl-C ends it, and the same again continues"
-    }
-}
-
-extension ObservedServer.Mode {
-    /// The role with its article: "the leader", "a follower", "an observer".
-    fileprivate var phrase: String {
-        switch self {
-        case .leader: "the leader"
-        case .follower: "a follower"
-        case .observer: "an observer"
-        }
     }
 }

@@ -250,7 +250,7 @@ final class ExternalRuntime: ChangeRuntime {
 
     func advice(about step: ChangeStep) -> String {
         "aviary status \(specFile); the log of a server says why it does not follow. To continue: "
-            + (roll?.resume ?? "type the same again")
+            + (roll?.resume.command() ?? "type the same again")
     }
 }
 

@@ -70,7 +70,7 @@ extension EnsembleImport {
             let canAnswer =
                 !silent.isEmpty || quiet.contains { $0.host == member.quorum.host.description }
             throw LauncherError(
-                .wrong,
+                canAnswer ? .unanswered : .wrong,
                 unknownPort
                     + (canAnswer
                         ? "that server does not answer at any named address. Start it, and name "

@@ -21,7 +21,7 @@ enum ExitStatus: Int32 {
             switch code {
             case .failed: .failed
             case .misused: .misused
-            case .wrong: .inputIsWrong
+            case .wrong, .unanswered: .inputIsWrong
             case .unreachable: .unreachable
             case .interrupted: .interrupted
             }

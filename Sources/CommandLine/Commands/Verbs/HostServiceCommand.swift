@@ -1,12 +1,12 @@
 import ArgumentParser
 import ServerHosts
 
-/// The verb `aviary host-service`: the remote end of a launcher's ssh connection.
+/// The subcommand `aviary host-service`: the remote end of a launcher's ssh connection.
 struct HostServiceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "host-service",
         abstract: "Carry out the requests of a launcher that connects over ssh.",
         shouldDisplay: false)
 
-    func run() { HostService(verdict: \.verdict).run() }
+    func run() { HostService(other: TakeoverService.answer).run() }
 }

@@ -4,7 +4,7 @@ import Messages
 import Runtimes
 import Specs
 
-/// The verb `aviary roll [ID…] [SPEC] [--binary PATH|--image NAME|--restart COMMAND]`.
+/// The subcommand `aviary roll [ID…] [SPEC] [--binary PATH|--image NAME|--restart COMMAND]`.
 struct RollCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "roll", abstract: "Restart servers one after the other, the leader last.",
@@ -84,8 +84,8 @@ struct RollCommand: AsyncParsableCommand {
                     .misused,
                     "aviary restarts the servers of \(folder.name) itself: leave --restart out")
             }
-            let path = binary.map { Program.absolute($0) }
-            if let path, !Program.isExecutable(path) {
+            let path = binary.map { Files.absolute($0) }
+            if let path, !Files.may(.execute, path) {
                 throw LauncherError(
                     .misused,
                     "\(path) cannot be executed. To see why: ls -l \(path)")
@@ -102,21 +102,20 @@ struct RollCommand: AsyncParsableCommand {
                 "aviary did not start the servers of \(spec.name). Install the new program on their hosts, "
                     + "then restart each server: --restart COMMAND")
         }
-        let means: ExternalRoll.Means
-        if let restart {
-            means = .command(restart)
-        } else if Program.isAttended {
-            means = .person
-        } else {
+        guard restart != nil || Program.isAttended else {
+            let example = #"'ssh "$AVIARY_HOST" systemctl restart zookeeper'"#
             throw LauncherError(
                 .misused,
-                "aviary did not start the servers of \(spec.name). Name the command that restarts one: "
-                    + "aviary roll \(path) --restart 'ssh \"$AVIARY_HOST\" systemctl restart "
-                    + "zookeeper'. Or run the command in a terminal without --restart, and restart "
-                    + "each server when aviary names it")
+                """
+                aviary did not start the servers of \(spec.name). Name the command that restarts \
+                one: \(run: .roll, path, "--restart", example). Or run the command in a terminal \
+                without --restart, and restart each server when aviary names it
+                """)
         }
+        let restarter: any ServerRestarter =
+            if let restart { CommandRestarter(restart) } else { OperatorRestarter() }
         let roll = try ExternalRoll(
-            spec, ids, by: means, seconds: options.timeout, home: options.ensemble.place.home
+            spec, ids, by: restarter, seconds: options.timeout, home: options.ensemble.place.home
         ) { left in
             resume(left, path)
         }
@@ -129,7 +128,7 @@ struct RollCommand: AsyncParsableCommand {
             },
             name: spec.name, done: { RollCommand.text(spec.name, $0) },
             interrupted: {
-                "interrupted between two servers. To continue: \(resume(roll.left, path))"
+                Program.text("interrupted between two servers. To continue: \(roll.resume)")
             }
         )
     }
@@ -139,12 +138,12 @@ struct RollCommand: AsyncParsableCommand {
     }
 
     /// Returns the command that continues the roll with the remaining servers.
-    private func resume(_ left: [Int], _ path: String) -> String {
+    private func resume(_ left: [Int], _ path: String) -> Remedy {
         // Without ids the command would restart all servers.
-        guard !left.isEmpty else { return "aviary wait \(ShellWord.quoted(path))" }
-        var words = ["aviary roll", ShellWord.quoted(path)] + left.map(String.init)
+        guard !left.isEmpty else { return Remedy(.wait, [ShellWord.quoted(path)]) }
+        var words = [ShellWord.quoted(path)] + left.map(String.init)
         if let restart { words += ["--restart", ShellWord.quoted(restart)] }
-        return (words + options.repeated).joined(separator: " ")
+        return Remedy(.roll, words + options.repeated)
     }
 
     /// Returns a random mark that distinguishes this roll from every other one.

@@ -1,17 +1,8 @@
-// Finds servers of this machine that another tool has started, to name them in commands.
+// Recognizes the servers of this machine by their command lines, whatever has started them.
 
-internal import AviaryRecords
-internal import Configuration
 internal import ServerProbes
 internal import Storage
-
-#if canImport(Darwin)
-    internal import Darwin
-#elseif canImport(Glibc)
-    internal import Glibc
-#elseif canImport(Musl)
-    internal import Musl
-#endif
+internal import SystemCalls
 
 /// A running server of this machine, of either product.
 package struct LocalServer: Equatable, Sendable {
@@ -22,7 +13,7 @@ package struct LocalServer: Equatable, Sendable {
     /// The systemd unit that runs it; nil if there is none.
     package var unit: String?
     /// Another program that may start it again; nil if none is known.
-    var supervisor: String?
+    package var supervisor: String?
 
     package init(pid: Int32, configuration: String, unit: String? = nil) {
         self.pid = pid
@@ -30,92 +21,17 @@ package struct LocalServer: Equatable, Sendable {
         self.unit = unit
     }
 
-    /// Returns the server that listens for clients at this port; nil if none is found, or if `host`
-    /// is another machine.
-    package static func find(atClientPort port: Int, of host: String) -> LocalServer? {
-        let isHere = FourLetterClient.names(of: host)?.contains {
-            $0.hasPrefix("127.") || $0 == "::1"
-        }
-        return isHere ?? false ? find(atClientPort: port) : nil
-    }
-
-    /// Returns the server of this machine that listens for clients at this port; nil if none is
-    /// found.
-    ///
-    /// It is found by its command line, so one in a container is not found.
-    static func find(atClientPort port: Int) -> LocalServer? { all(atClientPort: port).first }
-
-    /// Returns all servers of this machine that have this client port.
-    ///
-    /// Several can have it at different addresses.
-    static func all(atClientPort port: Int) -> [LocalServer] {
-        var found: [LocalServer] = []
-        for pid in LockHolders.processes {
-            let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
-            guard let named = configuration(in: words.map(String.init)),
-                let path = absolute(named, in: pid), clientPort(in: path, of: pid) == port
-            else { continue }
-            if isElsewhere(pid) { continue }
-            var server = LocalServer(pid: pid, configuration: path)
-            switch ServerStarter(of: pid) {
-            case .unit(let unit): server.unit = unit
-            case .program(let name): server.supervisor = name
-            default: break
-            }
-            found.append(server)
-        }
-        return found
-    }
-
-    /// Whether a process has another network, and so its own ports, or is in a container.
-    static func isElsewhere(_ pid: Int32) -> Bool {
-        ["net", "pid"].contains { name in
-            let other = ProcessImage.target("/proc/\(pid)/ns/\(name)")
-            return other != nil && other != ProcessImage.target("/proc/self/ns/\(name)")
-        }
-    }
-
-    /// The properties that it runs with, as the value of a variable; nil if this user may not see them.
-    package var javaFlags: String? {
-        ProcessImage(of: pid).map { JavaWords.variable(of: $0.serverOptions) }
-    }
-
-    /// Runs a check in the working directory of the server, where the relative paths of its zoo.cfg begin.
-    package func inItsFolder<Result>(_ check: () -> Result) -> Result {
-        guard let own = ProcessImage.target("/proc/self/cwd"), unsafe chdir("/proc/\(pid)/cwd") == 0
-        else { return check() }
-        defer { _ = unsafe chdir(own) }
-        return check()
-    }
-
     /// Kills the servers that were started with a zoo.cfg below this folder, also if it is deleted.
     package static func killAll(below folder: String) {
         for pid in LockHolders.processes {
             let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
             let path = configuration(in: words.map(String.init))
-            if path?.hasPrefix(folder + "/") ?? false { _ = kill(pid, SIGKILL) }
+            if path?.hasPrefix(folder + "/") ?? false { try? Signal.kill.send(to: pid) }
         }
     }
 
-    /// Returns the absolute path of a file that a process names.
-    private static func absolute(_ path: String, in pid: Int32) -> String? {
-        if path.hasPrefix("/") { return path }
-        return ProcessImage.target("/proc/\(pid)/cwd").map { $0 + "/" + path }
-    }
-
-    /// Returns the product that a process belongs to; nil for other programs.
-    static func product(of pid: Int32) -> ServerProduct? {
-        let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
-        return product(in: words.map(String.init))
-    }
-
-    /// Returns the product that the command line of a server belongs to; nil for other programs.
-    static func product(in words: [String]) -> ServerProduct? {
-        guard configuration(in: words) != nil else { return nil }
-        return words.contains(java) ? .apache : .aviary
-    }
-
-    static let java = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
+    /// The main class of Apache ZooKeeper's server.
+    package static let java = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 
     /// Returns the path of the zoo.cfg in the command line of a server; nil for other programs.
     package static func configuration(in words: [String]) -> String? {
@@ -124,45 +40,5 @@ package struct LocalServer: Equatable, Sendable {
         let name = words.first?.split(separator: "/").last ?? ""
         let isOurs = name == "aviary" || name.hasPrefix("aviary-")
         return isOurs && words.dropFirst().first == "server" ? words.dropFirst(2).first : nil
-    }
-
-    /// Returns the client port of the server that starts from this file.
-    private static func clientPort(in path: String, of pid: Int32) -> Int? {
-        func text(_ name: String) -> String? {
-            guard let path = absolute(name, in: pid) else { return nil }
-            return ((try? AtomicFile.read(path, in: POSIXFileSystem())) ?? nil)
-                .map { FileText.decode($0) }
-        }
-        guard let file = text(path) else { return nil }
-        let configuration = ServerConfiguration.parse(file, file: path).configuration
-        if let port = configuration.clientPort { return Int(port) }
-        // The port is in the server's own line, in zoo.cfg or in the dynamic file.
-        var membership: Membership? = configuration.membership
-        if let dynamic = configuration.dynamicConfigFile {
-            membership = text(dynamic).flatMap { try? DynamicFile.parse($0, file: dynamic) }
-        }
-        guard let mark = text(configuration.dataDirectory + "/myid"),
-            let id = try? MyID.parse(mark, file: "")
-        else { return nil }
-        return membership?.member(id)?.client.map { Int($0.port) }
-    }
-
-    /// Returns the process of this machine that listens at a port; nil if this user sees none.
-    static func listener(at port: Int) -> RunningProcess? {
-        // The columns are: number, address:port, peer, state, and as the tenth the inode.
-        var sockets: [String] = []
-        for line in KernelFile.lines("/proc/net/tcp") + KernelFile.lines("/proc/net/tcp6") {
-            let columns = line.split(separator: " ")
-            guard columns.count > 9, columns[3] == "0A" else { continue }
-            if Int(columns[1].suffix(4), radix: 16) == port {
-                sockets.append("socket:[\(columns[9])]")
-            }
-        }
-        let owner = LockHolders.processes.first { pid in
-            ((try? POSIXFileSystem().list("/proc/\(pid)/fd")) ?? []).contains {
-                sockets.contains(ProcessImage.target("/proc/\(pid)/fd/\($0)") ?? "")
-            }
-        }
-        return owner.flatMap { RunningProcess(of: $0) }
     }
 }

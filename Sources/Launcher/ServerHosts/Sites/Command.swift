@@ -32,7 +32,7 @@ package struct CommandResult {
     package static let tookTooLong: Int32 = 124
 
     /// The last line of the program's error message.
-    var complaint: String {
+    package var complaint: String {
         let lines = (errors.isEmpty ? output : errors).split(separator: "\n")
         // A hint where to read more is not the error.
         let telling = lines.last { !$0.hasPrefix("Run '") && !$0.hasPrefix("See '") }

@@ -3,7 +3,7 @@
 
 import Messages
 internal import ServerProbes
-internal import Specs
+package import Specs
 import SystemCalls
 
 #if canImport(Darwin)
@@ -15,7 +15,7 @@ import SystemCalls
 #endif
 
 /// An open connection to HostService on a host.
-struct HostConnection: ~Copyable {
+package struct HostConnection: ~Copyable {
     private var child: ChildProgram
     private var received: [UInt8] = []
     private let host: String
@@ -23,7 +23,7 @@ struct HostConnection: ~Copyable {
     private static let patienceSeconds = 30.0
 
     /// Connects, and copies the program to the host if it is missing there.
-    init(
+    package init(
         _ host: String, _ settings: SSHSettings, program: HostProgram
     ) throws(LauncherError) {
         self.host = host
@@ -56,7 +56,7 @@ struct HostConnection: ~Copyable {
     /// Starts this program as a service of this machine.
     ///
     /// It has a session of its own, so it completes what it has begun even if the launcher is killed.
-    init(here program: String) throws(LauncherError) {
+    package init(here program: String) throws(LauncherError) {
         host = "this machine"
         do { child = try HostConnection.greeted([program, "host-service"]) } catch {
             throw LauncherError(error.text)
@@ -133,7 +133,7 @@ struct HostConnection: ~Copyable {
     }
 
     /// Sends a question and waits for the answer.
-    mutating func ask(
+    package mutating func ask(
         _ question: HostMessage, seconds: Double = patienceSeconds
     ) throws(LauncherError) -> HostMessage {
         guard HostConnection.send(question.bytes, to: child.input) else {
@@ -192,13 +192,13 @@ struct HostConnection: ~Copyable {
 /// The program that is copied to hosts.
 ///
 /// Each build has its own name there.
-struct HostProgram {
+package struct HostProgram {
     /// The path on this machine.
     let path: String
     /// The path on a host.
     let remotePath: String
 
-    init(_ path: String, directory: String) {
+    package init(_ path: String, directory: String) {
         self.path = path
         var status = stat()
         _ = unsafe stat(path, &status)

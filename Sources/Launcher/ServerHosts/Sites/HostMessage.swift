@@ -13,25 +13,30 @@ internal import Specs
 #endif
 
 /// A question or an answer.
-struct HostMessage: Equatable {
+package struct HostMessage: Equatable {
     /// The words.
     ///
     /// The first one is the command of a question, or the result in an answer.
-    var words: [String]
+    package var words: [String]
     /// The bytes of a file.
-    var payload: [UInt8] = []
+    package var payload: [UInt8]
+
+    package init(words: [String], payload: [UInt8] = []) {
+        self.words = words
+        self.payload = payload
+    }
 
     static let payloadSizeMax = 16 << 20
     private static let lineSizeMax = 1 << 16
 
     /// The message as it is sent.
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         let line = ([String(payload.count)] + words.map(HostMessage.escaped)).joined(separator: " ")
         return Array((line + "\n").utf8) + payload
     }
 
     /// Removes a complete message from the start of the buffer; nil if it is not complete yet.
-    static func take(from buffer: inout [UInt8]) throws(LauncherError) -> HostMessage? {
+    package static func take(from buffer: inout [UInt8]) throws(LauncherError) -> HostMessage? {
         guard let end = buffer.firstIndex(of: UInt8(ascii: "\n")) else {
             guard buffer.count <= lineSizeMax else { throw LauncherError("a line is too long") }
             return nil

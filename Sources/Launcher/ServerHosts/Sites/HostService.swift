@@ -21,41 +21,27 @@ import SystemCalls
 package struct HostService {
     private let fileSystem = POSIXFileSystem()
 
-    /// Returns what Aviary makes of the settings of another server.
-    private let verdict: (SettingsSource) -> SettingsVerdict
+    private let other: (HostMessage) throws -> HostMessage?
 
-    /// Creates a service that is not running yet.
-    ///
-    /// `verdict` returns what Aviary makes of the settings of another server.
-    package init(
-        verdict: @escaping (SettingsSource) -> SettingsVerdict = { _ in SettingsVerdict() }
-    ) { self.verdict = verdict }
+    /// `other` answers the questions that this service does not know, or returns nil.
+    package init(other: @escaping (HostMessage) throws -> HostMessage? = { _ in nil }) {
+        self.other = other
+    }
 
     /// Reads questions from standard input, and writes answers to standard output.
     package func run() {
         var buffer: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
         while true {
             while let question = try? HostMessage.take(from: &buffer) {
                 ProcessEnding.reap()
-                guard HostService.send(answer(question).bytes) else { return }
+                let bytes = answer(question).bytes
+                do { try Descriptor.write(bytes, to: Descriptor.standardOutput) } catch { return }
             }
-            let count = Platform.read(STDIN_FILENO, &chunk)
-            guard count > 0 else { return }
-            buffer += chunk[..<count]
-        }
-    }
-
-    private static func send(_ bytes: [UInt8]) -> Bool {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes {
-                unsafe write(STDOUT_FILENO, $0.baseAddress, $0.count)
+            guard let chunk = try? Descriptor.read(Descriptor.standardInput), !chunk.isEmpty else {
+                return
             }
-            guard count > 0 else { return false }
-            rest = rest.dropFirst(count)
+            buffer += chunk
         }
-        return true
     }
 
     /// Carries out a question, and returns the answer.
@@ -65,7 +51,7 @@ package struct HostService {
             if let answer = try file(words, question.payload) { return answer }
             if let answer = try server(words) { return answer }
             if let answer = examine(words) { return answer }
-            if let answer = try takeover(words) { return answer }
+            if let answer = try other(question) { return answer }
             return HostMessage(words: ["no", "failed", "unknown command \(words.first ?? "")"])
         } catch let error as StorageError {
             let kind =
@@ -158,75 +144,6 @@ package struct HostService {
             return HostMessage(words: ["ok"])
         default: return nil
         }
-    }
-
-    /// Looks at a server that another program has started, replaces it, or completes a replacement
-    /// that was killed.
-    private func takeover(_ words: [String]) throws -> HostMessage? {
-        let looks = ["takeover-look", "takeover-look-accepting"]
-        let questions = looks + ["takeover", "takeover-settle", "takeover-forget"]
-        guard questions.contains(words.first ?? ""), words.count == 5, let port = Int(words[2])
-        else { return nil }
-        let product: ServerProduct = words[3] == "apache" ? .apache : .aviary
-        let lock = try TakeoverLock(port: port, isCreating: !looks.contains(words[0]))
-        return try withExtendedLifetime(lock) {
-            let server = try ReplaceableServer(at: ServerPlace(host: words[1], port: port))
-            switch words[0] {
-            case "takeover": try server.replace(by: product, image: words[4])
-            case "takeover-settle": try server.settle(product)
-            case "takeover-forget": server.forget()
-            default:
-                return try look(
-                    at: server, product, image: words[4], isAccepting: words[0] == looks[1])
-            }
-            return HostMessage(words: ["ok"])
-        }
-    }
-
-    /// Returns what a takeover would do with a server; throws if it cannot be replaced.
-    private func look(
-        at server: ReplaceableServer, _ product: ServerProduct, image: String, isAccepting: Bool
-    ) throws -> HostMessage {
-        let standing = try server.standing(for: product, image: image)
-        var notes: [String] = []
-        if product == .aviary, standing != .done {
-            let found = try judge(server, image: image)
-            if let reason = found.refusal {
-                throw LauncherError(.wrong, "Aviary would not start from its settings: \(reason)")
-            }
-            try server.checkOptions()
-            notes = found.notes
-        }
-        if standing == .replaceable {
-            notes += try server.notesOnStarts(
-                for: product, image: image, areAccepted: isAccepting)
-        }
-        let (word, version) =
-            switch standing {
-            case .replaceable: ("replace", "")
-            case .done: ("done", "")
-            case .outdated(let version): ("outdated", version)
-            }
-        // There can be many notes, and a line has a limit.
-        return HostMessage(
-            words: ["ok", word, server.account, version],
-            payload: Array(notes.joined(separator: "\n").utf8))
-    }
-
-    private func judge(_ server: ReplaceableServer, image: String) throws -> SettingsVerdict {
-        guard let file = server.configuration else {
-            return try server.containerSettings(image: image).map(verdict) ?? SettingsVerdict()
-        }
-        // The next server has settings of its own.
-        defer { for name in ServerEnvironment.optionNames { _ = unsafe unsetenv(name) } }
-        // The settings of the old server's command line count, too.
-        for variable in server.variables {
-            let parts = variable.split(
-                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            _ = unsafe setenv(String(parts[0]), String(parts[1]), 1)
-        }
-        guard let pid = server.pid else { return verdict(.file(file)) }
-        return LocalServer(pid: pid, configuration: file).inItsFolder { verdict(.file(file)) }
     }
 
     /// Answers the doctor's questions about this machine.

@@ -15,7 +15,7 @@ internal import Storage
 /// The processes that hold an exclusive lock on a file, according to `/proc`.
 ///
 /// Without `/proc`, and for the processes of another user, nothing is known.
-struct LockHolders {
+package struct LockHolders {
     private let device: dev_t
     private let inode: ino_t
 
@@ -60,7 +60,7 @@ struct LockHolders {
         return lines.contains { $0.contains("FLOCK") && $0.contains("WRITE") }
     }
 
-    static var processes: [Int32] {
+    package static var processes: [Int32] {
         ((try? POSIXFileSystem().list("/proc")) ?? []).compactMap { Int32($0) }.sorted()
     }
 

@@ -15,7 +15,7 @@ import SystemCalls
 #endif
 
 /// The systemd unit of one server, which the launcher manages.
-struct SystemdService {
+package struct SystemdService {
     private let path: String
     private let id: Int
 
@@ -33,7 +33,7 @@ struct SystemdService {
 
     /// Throws if this host ends all processes of a user at logout, because ssh logs out after each
     /// verb.
-    static func requireLastingProcesses() throws(LauncherError) {
+    package static func requireLastingProcesses() throws(LauncherError) {
         guard getuid() != 0, (try? POSIXFileSystem().exists("/run/systemd/system")) ?? false else {
             return
         }

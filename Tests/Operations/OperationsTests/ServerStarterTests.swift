@@ -2,6 +2,7 @@ import Storage
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 /// Which parents of a server `aviary takeover --services` takes for a danger.
 @Suite struct ServerStarterTests {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 /// Programs that start the old server again as soon as it has ended.
 @Suite struct WatchdogTests {

@@ -16,18 +16,18 @@ internal import Storage
 #endif
 
 /// The commands that replace one server, on the server's own host.
-package struct ServerReplacement: Equatable {
+struct ServerReplacement: Equatable {
     /// What the person must know before typing.
-    package internal(set) var notes: [String] = []
+    var notes: [String] = []
     /// The user who types the commands.
     var typist = "root"
     /// The commands in their order.
     ///
     /// Each one works alone, and has no comment: not every shell knows those.
-    package internal(set) var lines: [String] = []
+    var lines: [String] = []
 
     /// Looks for the server on this machine; for others, the commands are those of a usual host.
-    package init(of place: ServerPlace, by product: ServerProduct) {
+    init(of place: ServerPlace, by product: ServerProduct) {
         guard let server = LocalServer.find(atClientPort: place.port, of: place.host) else {
             self.init(at: place.port, by: product)
             return
@@ -40,7 +40,7 @@ package struct ServerReplacement: Equatable {
     }
 
     /// The whole text, of several lines.
-    package var text: String {
+    var text: String {
         let commands = lines.isEmpty ? [] : ["On its host, type as \(typist):"]
         return (notes + commands + lines.map { "  \($0)" }).joined(separator: "\n")
     }

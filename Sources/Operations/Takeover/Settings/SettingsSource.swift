@@ -1,10 +1,20 @@
-import ServerDriver
+// Tells whether Aviary would start from the settings of another server.
+
 import Configuration
 import ContainerImage
-import ServerHosts
+import ServerDriver
 import Storage
 
-extension SettingsSource {
+/// The settings of a server.
+enum SettingsSource {
+    /// A zoo.cfg of this host, with the files that belong to it.
+    case file(String)
+    /// A container that would be started with these variables and arguments, and with these files on
+    /// its volumes.
+    case container(
+        variables: [String: String], arguments: [String], hostName: String,
+        files: ContainerFiles)
+
     /// What a server of Aviary would make of these settings.
     var verdict: SettingsVerdict {
         switch self {
@@ -31,4 +41,12 @@ extension SettingsSource {
             return SettingsVerdict(refusal: refusal, notes: notes)
         }
     }
+}
+
+/// What Aviary makes of the settings.
+struct SettingsVerdict: Equatable, Sendable {
+    /// Why no server would start; nil if one would.
+    var refusal: String?
+    /// The settings without effect, each with the reason.
+    var notes: [String] = []
 }

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 /// What a takeover keeps of the old server: its options, and the units that ran beside it.
 @Suite struct KeptSettingsTests {

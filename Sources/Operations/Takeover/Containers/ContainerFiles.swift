@@ -7,7 +7,7 @@ internal import Storage
 internal import Synchronization
 
 /// The files on the volumes of a container, for reading only.
-final class ContainerFiles: AddingFileSystem {
+final class ContainerFiles: FileSystem {
     private let name: String
     private let engine: EngineConnection
     private let volumes: [String]
@@ -22,6 +22,7 @@ final class ContainerFiles: AddingFileSystem {
         add(volumes.map { "0 0 0:0 / \($0) rw\n" }.joined(), at: "/proc/self/mountinfo")
     }
 
+    /// Adds a file that exists nowhere else, or replaces one.
     func add(_ text: String, at path: String) { added.withLock { $0[path] = Array(text.utf8) } }
 
     private func content(_ path: String) -> [UInt8]? {

@@ -4,6 +4,7 @@ import Specs
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 /// How the program of a systemd unit is exchanged, with a `systemctl` of the test.
 @Suite struct UnitTakeoverTests {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 /// What starts servers at the next boot while a takeover changes that, and after it has failed.
 @Suite struct StartChangesTests {

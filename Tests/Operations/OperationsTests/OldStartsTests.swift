@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 /// What `aviary takeover --services` makes of crontabs and start scripts.
 @Suite struct OldStartsTests {

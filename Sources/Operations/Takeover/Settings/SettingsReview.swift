@@ -14,7 +14,7 @@ import Specs
 struct SettingsReview {
     /// Why Aviary would not start from the settings, one server a line.
     private(set) var refusals: [String] = []
-    private var survey = TakeoverSurvey()
+    private var collected = ServerNotes()
     /// The servers that only their AdminServers tell about.
     private var shown: [Int] = []
     /// The servers that nothing tells about, with the address of the AdminServer that was asked.
@@ -68,7 +68,7 @@ struct SettingsReview {
 
     private mutating func add(_ refusal: String?, _ notes: [String], about id: Int) {
         if let refusal { refusals.append("server \(id): \(refusal)") }
-        survey.add(notes, about: id)
+        collected.add(notes, about: id)
     }
 
     /// Judges the properties of a JVM.
@@ -99,19 +99,16 @@ struct SettingsReview {
 
     /// What the operator should know before the takeover begins.
     var notes: [String] {
-        func names(_ ids: [Int]) -> String { ids.map { "\($0)" }.joined(separator: ", ") }
         let all = "Add --services to check all settings"
-        var notes = survey.notes
+        var notes = collected.lines
         if !shown.isEmpty {
-            notes.append(
-                "server \(names(shown)): only the settings that the AdminServer shows were checked, "
-                    + "and no files. \(all)")
+            let text = "only the settings that the AdminServer shows were checked, and no files"
+            notes.append(ServerNotes.line("\(text). \(all)", about: shown))
         }
         if !silent.isEmpty {
             let places = silent.map(\.place.text).joined(separator: ", ")
-            notes.append(
-                "server \(names(silent.map(\.id))): the settings were not checked, because no "
-                    + "AdminServer showed them at \(places). \(all)")
+            let text = "the settings were not checked, because no AdminServer showed them"
+            notes.append(ServerNotes.line("\(text) at \(places). \(all)", about: silent.map(\.id)))
         }
         return notes
     }

@@ -1,7 +1,7 @@
 import EnsemblePlan
 import Testing
 
-@testable import Commands
+@testable import Takeover
 
 /// What the AdminServer of Apache ZooKeeper tells about the settings of a server.
 @Suite struct SettingsReviewTests {

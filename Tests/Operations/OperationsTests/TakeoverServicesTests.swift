@@ -6,8 +6,8 @@ import ServerProbes
 import Specs
 import Testing
 
-@testable import Runtimes
 @testable import ServerHosts
+@testable import Takeover
 
 /// What `aviary takeover --services` writes and asks for.
 @Suite struct TakeoverServicesTests {
@@ -40,12 +40,12 @@ import Testing
     }
 
     @Test func `a note about several servers is there once`() {
-        var survey = TakeoverSurvey()
-        survey.add(["oraclePath has no effect", "a"], about: 1)
-        survey.add(["oraclePath has no effect"], about: 2)
-        survey.add(["oraclePath has no effect"], about: 4)
+        var notes = ServerNotes()
+        notes.add(["oraclePath has no effect", "a"], about: 1)
+        notes.add(["oraclePath has no effect"], about: 2)
+        notes.add(["oraclePath has no effect"], about: 4)
         #expect(
-            survey.notes == ["server 1, 2, 4: oraclePath has no effect", "server 1: a"])
+            notes.lines == ["server 1, 2, 4: oraclePath has no effect", "server 1: a"])
     }
 
     @Test func `the product of a process is known before it answers`() {

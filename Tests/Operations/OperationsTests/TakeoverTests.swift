@@ -3,6 +3,7 @@ import ServerProbes
 import Testing
 
 @testable import ServerHosts
+@testable import Takeover
 
 @Test(arguments: [
     ("java -cp x org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/zoo.cfg", "/etc/zoo.cfg"),

@@ -59,7 +59,7 @@ extension ReplaceableServer {
             guard let former else { throw takingBack(takeover, after: error) }
             program.putBack()
             try takeover.start(former, after: former)
-            throw error.adding(". \(outcome(isBack(takeover)))")
+            throw LauncherError("\(error). \(outcome(isBack(takeover)))")
         }
         program.removeOthers()
     }

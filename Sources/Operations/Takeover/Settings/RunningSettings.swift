@@ -3,14 +3,14 @@
 internal import Configuration
 
 /// The settings that the process of a server runs with.
-package struct RunningSettings {
+struct RunningSettings {
     private let text: String
     private let options: [String]
     /// The absolute paths of `dataDir` and `dataLogDir`, by key.
     private let folders: [(key: String, path: String)]
 
     /// Reads those of a process; nil if this user may not see them.
-    package init?(of server: LocalServer) {
+    init?(of server: LocalServer) {
         guard let image = ProcessImage(of: server.pid) else { return nil }
         self.init(image, server.configuration)
     }
@@ -29,7 +29,7 @@ package struct RunningSettings {
     /// none.
     ///
     /// The values are left out, because they can be passwords.
-    package func differences(to new: RunningSettings) -> String? {
+    func differences(to new: RunningSettings) -> String? {
         let moved = folders.filter { old in
             new.folders.contains { $0.key == old.key && $0.path != old.path }
         }

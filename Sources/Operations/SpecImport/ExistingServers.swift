@@ -1,0 +1,85 @@
+// Reads the members of servers that aviary did not start.
+
+import AviaryClient
+import Messages
+package import ServerProbes
+package import Specs
+import Storage
+import SystemCalls
+
+/// Servers that a user names by their addresses, or by their zoo.cfg files.
+package struct ExistingServers {
+    private let sources: [String]
+    /// The file with the `user:password` of a user who may read the members; nil if everyone may.
+    private let credential: String?
+    /// Whether the option of the sources takes only addresses, so that a name needs no port.
+    private let areAddresses: Bool
+
+    package init(sources: [String], credential: String? = nil, areAddresses: Bool = false) {
+        self.sources = sources
+        self.credential = credential
+        self.areAddresses = areAddresses
+    }
+
+    /// Whether the sources are addresses.
+    ///
+    /// A name with a colon is still a file if that file exists.
+    package var isLive: Bool {
+        let fileSystem = POSIXFileSystem()
+        let isFile = sources.contains { (try? fileSystem.exists($0)) ?? false }
+        if isFile { return false }
+        return areAddresses || sources.allSatisfy { $0.prefix { $0 != "/" }.contains(":") }
+    }
+
+    /// Returns the addresses, if the sources are no files.
+    private func addresses() throws -> [ServerAddress] {
+        do throws(ZooKeeperError) {
+            return try ConnectString.eachServer(in: sources.joined(separator: ","))
+        } catch {
+            throw LauncherError(.misused, error.message)
+        }
+    }
+
+    /// Returns the first of the addresses whose server is standalone.
+    package func standalone() throws -> ServerPlace? {
+        guard isLive else { return nil }
+        let places = try addresses().map { ServerPlace(host: $0.host, port: $0.port) }
+        return zip(places, ServerPlace.summaries(places)).first { $1.mode == "standalone" }?.0
+    }
+
+    /// Returns a spec of the servers, with notes about what it cannot express.
+    package func imported(as name: String) async throws -> EnsembleImport {
+        guard isLive else {
+            return try EnsembleImport.configurations(
+                sources.map { Files.absolute($0) }, name: name)
+        }
+        return try await EnsembleImport.live(
+            ConnectString(servers: try addresses()).description, name: name,
+            authentication: credential.map { try CredentialFile.read($0) })
+    }
+
+    /// Returns a spec of the servers at `HOST:PORT,…`, to observe them; nil if the word is no address.
+    package static func running(at word: String?) async throws -> EnsembleSpec? {
+        guard let word, ExistingServers(sources: [word]).isLive else { return nil }
+        var spec: EnsembleSpec
+        if let alone = standalone(at: word) {
+            spec = EnsembleSpec(name: word, runtime: .external, config: [], servers: [alone])
+        } else {
+            spec = try await ExistingServers(sources: [word]).imported(as: "imported").spec
+        }
+        spec.name = word
+        return spec
+    }
+
+    /// Returns the server at this address if it is standalone: then it has no members to import.
+    private static func standalone(at word: String) -> ServerSpec? {
+        guard let addresses = try? ConnectString(word), addresses.servers.count == 1 else {
+            return nil
+        }
+        let place = ServerPlace(host: addresses.servers[0].host, port: addresses.servers[0].port)
+        guard ServerPlace.summaries([place])[0].mode == "standalone" else { return nil }
+        return ServerSpec(
+            id: 1, host: place.host, isObserver: false,
+            ports: Ports(client: place.port, quorum: 2888, election: 3888), arePortsChosen: true)
+    }
+}
