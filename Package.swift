@@ -159,7 +159,10 @@ let package = Package(
         // The format of specs
         module(
             "Launcher/Specs",
-            ["AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats", "YAML"]),
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats",
+                "Messages", "Storage", "YAML",
+            ]),
         // The files and processes of servers: on this machine, in containers and on other hosts
         module(
             "Launcher/ServerHosts",
@@ -198,10 +201,16 @@ let package = Package(
             "Operations/SpecImport",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
-                "Formats", "Messages", "ServerProbes", "Specs", "Storage",
+                "Formats", "Messages", "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // Replaces Apache ZooKeeper's servers by Aviary's, and back
-        module("Operations/Takeover", []),
+        module(
+            "Operations/Takeover",
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "ContainerImage", "EnsemblePlan",
+                "Ensembles", "Formats", "Messages", "Runtimes", "ServerDriver", "ServerHosts",
+                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls",
+            ]),
         // Running copies of an ensemble's history
         module(
             "Operations/Backups",
@@ -355,7 +364,7 @@ let package = Package(
             [
                 "AviaryJute", "AviaryRecords", "Configuration", "ContainerImage", "EnsembleDoctor",
                 "EnsemblePlan", "Ensembles", "Manifests", "ServerHosts", "ServerProbes",
-                "SpecImport", "Specs", "Storage", "TreeFiles",
+                "SpecImport", "Specs", "Storage", "Takeover", "TreeFiles",
             ]),
         tests(
             "CommandLine/CommandsTests",

@@ -75,7 +75,7 @@ package enum StreamSocket {
         return (prepared(pair[0]), prepared(pair[1]))
     }
 
-    private static func prepared(_ socket: CInt) -> CInt {
+    static func prepared(_ socket: CInt) -> CInt {
         Descriptor.setInherited(false, socket)
         #if canImport(Darwin)
             set(SO_NOSIGPIPE, true, socket)

@@ -4,14 +4,6 @@ internal import ServerProbes
 internal import Synchronization
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Watches a server until it has restarted, or until `end`.
 ///
 /// The watch keeps a connection open, and asks the server again as soon as that closes. A server
@@ -66,66 +58,45 @@ enum ListenerProbe {
         case unknown
     }
 
-    private static let patience = 1.0
+    private static let timeout = 1.0
 
     /// Returns what answers at this address now.
     static func answer(of place: ServerPlace) -> Answer {
-        let answers = FourLetterClient.resolve(place.host, place.port).map { ask($0) }
+        let answers = NetworkAddress.resolve(place.host, place.port).map { ask($0) }
         if answers.contains(.something) { return .something }
         return answers.isEmpty || answers.contains(.unknown) ? .unknown : .nothing
     }
 
-    private static func ask(_ address: [UInt8]) -> Answer {
-        let end = MonotonicClock.seconds() + patience
-        let (descriptor, failure) = connect(address, until: end)
-        guard descriptor >= 0 else { return failure == ECONNREFUSED ? .nothing : .unknown }
-        defer { _ = Platform.close(descriptor) }
-        guard Platform.send(Array("srvr".utf8), to: descriptor) else { return .nothing }
-        guard isReady(descriptor, POLLIN, until: end) else { return .unknown }
-        var buffer = [UInt8](repeating: 0, count: 64)
-        return Platform.read(descriptor, &buffer) > 0 ? .something : .nothing
+    private static func ask(_ address: NetworkAddress) -> Answer {
+        let end = MonotonicClock.seconds() + timeout
+        let socket: CInt
+        do { socket = try StreamSocket.connect(to: address, seconds: timeout) } catch {
+            return error == .connectionRefused ? .nothing : .unknown
+        }
+        defer { Descriptor.close(socket) }
+        guard StreamSocket.sendAll(Array("srvr".utf8), to: socket, seconds: 0) else { return .nothing }
+        guard isReadable(socket, until: end) else { return .unknown }
+        return (try? Descriptor.read(socket, count: 64))?.isEmpty == false ? .something : .nothing
     }
 
     /// Keeps a connection open until the other side closes it, but for one second at most.
     ///
     /// The other host can disappear without closing the connection.
     static func hold(_ place: ServerPlace, until isOver: () -> Bool) {
-        let end = MonotonicClock.seconds() + patience
-        for address in FourLetterClient.resolve(place.host, place.port) {
-            let (descriptor, _) = connect(address, until: end)
-            guard descriptor >= 0 else { continue }
-            defer { _ = Platform.close(descriptor) }
+        let end = MonotonicClock.seconds() + timeout
+        for address in NetworkAddress.resolve(place.host, place.port) {
+            let left = end - MonotonicClock.seconds()
+            guard let socket = try? StreamSocket.connect(to: address, seconds: left) else { continue }
+            defer { Descriptor.close(socket) }
             while !isOver(), MonotonicClock.seconds() < end {
-                let soon = min(end, MonotonicClock.seconds() + 0.1)
-                if isReady(descriptor, POLLIN, until: soon) { return }
+                if isReadable(socket, until: min(end, MonotonicClock.seconds() + 0.1)) { return }
             }
             return
         }
     }
 
-    private static func connect(
-        _ address: [UInt8], until end: Double
-    ) -> (descriptor: CInt, failure: CInt) {
-        let descriptor = Platform.connectWithoutWaiting(address)
-        guard descriptor >= 0 else { return (-1, errno) }
-        let isConnected = isReady(descriptor, POLLOUT, until: end)
-        let failure = isConnected ? Platform.failure(of: descriptor) : ETIMEDOUT
-        guard failure != 0 else { return (descriptor, 0) }
-        _ = Platform.close(descriptor)
-        return (-1, failure)
-    }
-
-    private static func isReady(
-        _ descriptor: CInt, _ events: CInt, until end: Double
-    ) -> Bool {
-        var polled = [pollfd(fd: descriptor, events: Int16(events), revents: 0)]
-        while true {
-            let left = (end - MonotonicClock.seconds()) * 1000
-            guard left > 0 else { return false }
-            let count = unsafe poll(&polled, 1, CInt(clamping: Int(left.rounded(.up))))
-            if count > 0 { return true }
-            guard count == 0 || errno == EINTR else { return false }
-        }
+    private static func isReadable(_ socket: CInt, until end: Double) -> Bool {
+        !Descriptor.wait(toRead: [socket], seconds: end - MonotonicClock.seconds()).isEmpty
     }
 }
 

@@ -7,14 +7,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The lock of a roll, which the roll's restart command also holds.
 ///
 /// If the roll is killed, the next one begins only after that command has ended. So two servers are
@@ -32,22 +24,22 @@ struct RollLock: ~Copyable {
         try LauncherFile.makeDirectory(home, in: POSIXFileSystem())
         // This name is free: names of ensembles never begin with a dot.
         let path = "\(home)/.\(RollLock.mark(of: spec)).roll"
-        let descriptor = Platform.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else {
+        let descriptor: CInt
+        do { descriptor = try Descriptor.open(path, [.readWrite, .create], mode: 0o600) } catch {
             throw LauncherError(
-                "\(path): \(Platform.text(of: errno)). Each roll of \(name) needs this file while "
+                "\(path): \(error). Each roll of \(name) needs this file while "
                     + "it runs. To see who may write there: ls -ld \(home). To use another folder: "
                     + "--dir DIR"
             )
         }
         let end = MonotonicClock.seconds() + seconds
-        while flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
+        while !Descriptor.tryLock(descriptor) {
             do { try tick() } catch {
-                _ = Platform.close(descriptor)
+                Descriptor.close(descriptor)
                 throw error
             }
             guard MonotonicClock.seconds() < end else {
-                _ = Platform.close(descriptor)
+                Descriptor.close(descriptor)
                 throw LauncherError(
                     "another roll of \(name) still runs, or the last command of a killed one. To "
                         + "see the process: fuser \(path). Type the same again when it has ended")
@@ -57,7 +49,7 @@ struct RollLock: ~Copyable {
         self.descriptor = descriptor
     }
 
-    deinit { _ = Platform.close(descriptor) }
+    deinit { Descriptor.close(descriptor) }
 
     /// Returns the same text for the same servers, whatever the ensemble is called.
     ///

@@ -4,14 +4,6 @@ internal import ServerHosts
 internal import ServerProbes
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Runs commands with `/bin/sh`.
 ///
 /// A command that restarts a server must be able to finish even if this process ends. So it gets a
@@ -29,61 +21,44 @@ enum ShellCommand {
         _ command: String, _ variables: [String], holding lock: CInt, seconds: Double,
         tick: () -> Void
     ) -> CommandResult {
-        var template = Array(
-            (temporaryFolder + "/aviary-command-" + String(repeating: "X", count: 6)).utf8CString)
-        let file = unsafe mkstemp(&template)
-        guard file >= 0 else {
-            let failure = Platform.text(of: errno)
-            return CommandResult(
-                output: "no file for its output in \(temporaryFolder): \(failure)", errors: "",
-                code: 127)
+        func failure(_ text: String) -> CommandResult {
+            CommandResult(output: text, errors: "", code: 127)
         }
-        unsafe unlink(template)
-        defer { _ = Platform.close(file) }
+        let file: CInt
+        do { file = try Files.openUnnamed(Files.temporaryFolder + "/aviary-command-") } catch {
+            return failure("no file for its output in \(Files.temporaryFolder): \(error)")
+        }
+        defer { Descriptor.close(file) }
         let holder = "/bin/sh -c \"$1\" 9>&-; exit $?"
-        // `env` replaces variables that are already in the environment of this process.
-        let (pid, failure) = LocalProcess.spawn(
-            "/usr/bin/env", variables + ["/bin/sh", "-c", holder, "sh", command], adding: [],
-            [(file, 1), (file, 2), (lock, 9)])
-        guard failure == 0 else {
-            return CommandResult(
-                output: "/usr/bin/env: \(Platform.text(of: failure))", errors: "", code: 127)
-        }
+        let pid: Int32
+        do {
+            // `env` replaces variables that are already in the environment of this process.
+            pid = try Processes.spawn(
+                "/usr/bin/env", variables + ["/bin/sh", "-c", holder, "sh", command],
+                [(file, 1), (file, 2), (lock, 9)])
+        } catch { return failure("/usr/bin/env: \(error)") }
         let end = MonotonicClock.seconds() + seconds
-        var code: Int32?
-        while code == nil {
-            code = ended(pid)
-            guard code == nil else { break }
-            guard MonotonicClock.seconds() < end else {
-                kill(-pid, SIGKILL)
-                while ended(pid) == nil { MonotonicClock.sleep(milliseconds: 2) }
-                code = CommandResult.tookTooLong
-                break
-            }
+        var code = ended(pid)
+        while code == nil, MonotonicClock.seconds() < end {
             tick()
             MonotonicClock.sleep(milliseconds: 10)
+            code = ended(pid)
         }
-        return CommandResult(output: text(of: file), errors: "", code: code ?? 127)
-    }
-
-    private static var temporaryFolder: String {
-        unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? "/tmp"
+        if code == nil {
+            try? Signal.kill.send(to: -pid)
+            while ended(pid) == nil { MonotonicClock.sleep(milliseconds: 2) }
+        }
+        let start = max(0, (FileStatus(descriptor: file)?.size ?? 0) - Int64(outputSizeMax))
+        let output = (try? Descriptor.read(file, count: outputSizeMax, at: start)) ?? []
+        return CommandResult(
+            output: String(decoding: output, as: UTF8.self), errors: "",
+            code: code ?? CommandResult.tookTooLong)
     }
 
     /// Returns the exit code; nil while the process runs, 127 if the code is unknown.
-    private static func ended(_ pid: pid_t) -> Int32? {
-        var status: CInt = 0
-        let found = unsafe waitpid(pid, &status, WNOHANG)
-        if found == pid { return ProcessEnding(waitStatus: status).code }
-        guard found < 0, errno != EINTR else { return nil }
-        return ProcessEnding.of(pid)?.code ?? 127
-    }
-
-    /// Returns the end of the command's output.
-    private static func text(of file: CInt) -> String {
-        let size = lseek(file, 0, SEEK_END)
-        var buffer = [UInt8](repeating: 0, count: Int(min(max(0, size), off_t(outputSizeMax))))
-        let count = unsafe pread(file, &buffer, buffer.count, size - off_t(buffer.count))
-        return String(decoding: buffer[..<max(0, count)], as: UTF8.self)
+    private static func ended(_ pid: Int32) -> Int32? {
+        do { return try Processes.collect(pid)?.ending.code } catch {
+            return ProcessEnding.of(pid)?.code ?? 127
+        }
     }
 }

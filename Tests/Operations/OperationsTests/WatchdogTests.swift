@@ -25,7 +25,7 @@ import Testing
         let host = HostSystem(
             root: root, isRoot: true,
             run: { _, _ in CommandResult(output: properties, errors: "", code: 0) },
-            scripts: { scripts }, patience: 0)
+            scripts: { scripts }, scriptTimeout: 0)
         let starts = OldStarts(configuration: root + "/zoo.cfg", port: 1, unit: nil, host: host)
         #expect(starts.doubts.count == starts.survey().problems.count + starts.loops().count)
         return (starts.survey().problems, starts.loops().map(\.process.pid))

@@ -1,7 +1,7 @@
 // A connection to a host by ssh. At its other end runs this same program, which is copied there
 // first.
 
-import Messages
+package import Messages
 internal import ServerProbes
 package import Specs
 import SystemCalls

@@ -1,7 +1,7 @@
 // The messages between launcher and host: a line of words, then bytes. Each side refuses a length
 // that the other one would never send.
 
-import Messages
+package import Messages
 internal import Specs
 
 #if canImport(Darwin)

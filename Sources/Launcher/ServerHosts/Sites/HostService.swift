@@ -9,14 +9,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Answers a launcher until the connection ends.
 package struct HostService {
     private let fileSystem = POSIXFileSystem()
@@ -125,7 +117,7 @@ package struct HostService {
             let process = LocalProcess(path: words[1], id: id)
             let unit = SystemdService(path: words[1], id: id)
             let isDone =
-                try number == SIGTERM && unit.isInstalled ? unit.stop() : process.signal(number)
+                try number == Signal.terminate.number && unit.isInstalled ? unit.stop() : process.signal(number)
             return HostMessage(words: ["ok", isDone ? "1" : "0"])
         case ("start", 4...):
             guard let id = Int(words[2]) else { return nil }

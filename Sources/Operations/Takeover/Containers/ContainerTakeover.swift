@@ -103,9 +103,9 @@ struct ContainerTakeover {
         let target = try target(old, product, image)
         try checkUpdate(old)
         guard product == .aviary, isTakenOver else { return .replaceable }
-        let wanted = try engine.ask("GET", "/images/\(target)/json")["Id"]?.string
+        let desired = try engine.ask("GET", "/images/\(target)/json")["Id"]?.string
         let present = old["Image"]?.string ?? ""
-        return wanted == present ? .done : .outdated("image \(present.prefix(19))")
+        return desired == present ? .done : .outdated("image \(present.prefix(19))")
     }
 
     /// Returns the restart policy of a container; nil if the engine never starts it again.

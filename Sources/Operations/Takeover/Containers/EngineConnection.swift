@@ -8,14 +8,6 @@ internal import ServerProbes
 internal import Specs
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The engine's HTTP interface.
 ///
 /// https://docs.docker.com/reference/api/engine/
@@ -25,9 +17,9 @@ struct EngineConnection {
 
     /// Finds the socket; nil if there is no engine on this machine.
     init?() {
-        let named = unsafe getenv("DOCKER_HOST").map { unsafe String(cString: $0) } ?? ""
+        let named = ProcessEnvironment["DOCKER_HOST"] ?? ""
         let path = named.hasPrefix("unix://") ? String(named.dropFirst(7)) : "/var/run/docker.sock"
-        guard unsafe access(path, R_OK | W_OK) == 0 else { return nil }
+        guard Files.may([.read, .write], path) else { return nil }
         self.path = path
     }
 
@@ -50,7 +42,7 @@ struct EngineConnection {
         }
         let content = lines.drop { !$0.isEmpty }.dropFirst().joined(separator: "\r\n")
         let value = JSONValue(parsing: content) ?? .null
-        // 304 says that the container is already in the wanted state.
+        // 304 says that the container is already in the desired state.
         guard status < 400 else {
             let reason = value["message"]?.string ?? "status \(status)"
             throw LauncherError("the container engine refuses: \(reason)")
@@ -96,34 +88,16 @@ struct EngineConnection {
     private func exchange(
         _ request: [UInt8], answerMax: Int = .max
     ) throws(LauncherError) -> [UInt8] {
-        let descriptor = socket(AF_UNIX, Platform.streamSocket, 0)
-        guard descriptor >= 0 else { throw failure }
-        defer { _ = Platform.close(descriptor) }
-        _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        let name = Array(path.utf8)
-        guard name.count < MemoryLayout.size(ofValue: address.sun_path) else { throw failure }
-        unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: name) }
-        let result = unsafe withUnsafePointer(to: &address) { pointer in
-            unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                unsafe Platform.connect(
-                    descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+        do throws(SystemError) {
+            let socket = try StreamSocket.connect(toPath: path)
+            defer { Descriptor.close(socket) }
+            guard StreamSocket.sendAll(request, to: socket, seconds: 30) else { throw .last }
+            Descriptor.setBlocking(true, socket)
+            var received: [UInt8] = []
+            while received.count <= answerMax, let chunk = try? Descriptor.read(socket), !chunk.isEmpty {
+                received += chunk
             }
-        }
-        guard result == 0, HostConnection.send(request, to: descriptor) else { throw failure }
-        _ = fcntl(descriptor, F_SETFL, 0)
-        var received: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            let count = Platform.read(descriptor, &chunk)
-            if count < 0, errno == EINTR { continue }
-            guard count > 0, received.count <= answerMax else { return received }
-            received += chunk[..<count]
-        }
-    }
-
-    private var failure: LauncherError {
-        LauncherError("\(path): \(Platform.text(of: errno))")
+            return received
+        } catch { throw LauncherError("\(path): \(error)") }
     }
 }

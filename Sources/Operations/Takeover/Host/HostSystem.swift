@@ -1,31 +1,25 @@
 // The part of a host that starts servers: the system's files and programs such as systemctl. Tests make
 // one of their own.
 
+import ServerHosts
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The system of this host, or one that a test has made.
 struct HostSystem {
     /// The folder with the system's files.
     var root = ""
     /// Whether this user may change units.
-    var isRoot = getuid() == 0
+    var isRoot = OwnProcess.user == 0
     /// Runs a program of the system, for at most so many seconds.
     var run: ([String], Double) -> CommandResult = { Command.run($0, seconds: $1) }
     /// Returns when all files are on the disks.
-    var flush: () -> Void = { sync() }
+    var flush: () -> Void = { Files.flushAll() }
     /// Returns the scripts that run now.
     var scripts: () -> [RunningScript] = { RunningScript.all }
     /// How many seconds a script may run until it counts as one that goes on.
-    var patience = 3.0
+    var scriptTimeout = 3.0
 
     /// Whether systemd runs the host.
     var hasSystemd: Bool { (try? POSIXFileSystem().exists(root + "/run/systemd/system")) ?? false }

@@ -1,16 +1,12 @@
+// Puts this program where the servers of a host find it after a takeover.
+
 import Formats
 import Messages
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The program that the servers of this host run after a takeover.
 ///
@@ -29,7 +25,7 @@ struct InstalledProgram {
     ///
     /// A service may not see programs in the folders of users, so root gets a copy of those.
     init() throws(LauncherError) {
-        guard let own = ProcessImage.target("/proc/self/exe") else {
+        guard let own = Files.target(ofLink: "/proc/self/exe") else {
             throw LauncherError("/proc does not show the path of this program")
         }
         let installed = InstalledProgram.places.first {
@@ -39,7 +35,7 @@ struct InstalledProgram {
         let isLasting = ["/usr/", "/opt/"].contains { own.hasPrefix($0) }
         if let installed {
             (path, source) = (installed, nil)
-        } else if isCopy || ProcessImage.isRoot && !isLasting {
+        } else if isCopy || OwnProcess.user == 0 && !isLasting {
             (path, source) = (InstalledProgram.folder + "aviary", own)
         } else {
             (path, source) = (own, nil)
@@ -59,7 +55,7 @@ struct InstalledProgram {
     /// Chooses the same program where a package has installed it, or this one.
     static func choice() -> Choice {
         let usual = places[1]
-        guard let own = ProcessImage.target("/proc/self/exe") else {
+        guard let own = Files.target(ofLink: "/proc/self/exe") else {
             return Choice(own: usual, path: usual)
         }
         if ["/usr/", "/opt/"].contains(where: { own.hasPrefix($0) }) {
@@ -84,10 +80,10 @@ struct InstalledProgram {
     /// The program is not asked if another user could have written it.
     static func title(of pid: Int32) -> String {
         let program = "/proc/\(pid)/exe"
-        var file = stat()
         let isTrusted =
-            unsafe stat(program, &file) == 0 && [0, geteuid()].contains(file.st_uid)
-            && file.st_mode & (S_IWGRP | S_IWOTH) == 0
+            FileStatus(program).map {
+                [0, OwnProcess.effectiveUser].contains($0.owner) && $0.mode & 0o022 == 0
+            } ?? false
         return title(in: (isTrusted ? version(of: program) : nil) ?? "of another version")
     }
 
@@ -111,7 +107,7 @@ struct InstalledProgram {
     func install() throws {
         guard let source, !InstalledProgram.isSame(source, path) else { return }
         removeParts()
-        let new = "\(path).\(getpid())"
+        let new = "\(path).\(OwnProcess.id)"
         // A copy that came by ssh is in the same folder, and needs no second one.
         let result = Command.run(
             source.hasPrefix(InstalledProgram.folder)
@@ -129,7 +125,7 @@ struct InstalledProgram {
     private func removeParts() {
         let fileSystem = POSIXFileSystem()
         for name in (try? fileSystem.list(InstalledProgram.folder)) ?? [] {
-            guard name.hasPrefix("aviary."), let pid = Int32(name.dropFirst(7)), kill(pid, 0) != 0
+            guard name.hasPrefix("aviary."), let pid = Int32(name.dropFirst(7)), (try? Signal.probe.send(to: pid)) == nil
             else { continue }
             try? fileSystem.remove(InstalledProgram.folder + name)
         }
@@ -150,7 +146,7 @@ struct InstalledProgram {
             $0.hasPrefix("aviary-") && !$0.contains(".")
         }
         guard source != nil, !copies.isEmpty else { return }
-        let running = LockHolders.processes.compactMap { ProcessImage.target("/proc/\($0)/exe") }
+        let running = LockHolders.processes.compactMap { Files.target(ofLink: "/proc/\($0)/exe") }
         for name in copies where !running.contains(InstalledProgram.folder + name) {
             let units = Command.run(["grep", "-rqF", "--", name, "/etc/systemd/system"])
             // 1 says that no file has the name.
@@ -160,16 +156,14 @@ struct InstalledProgram {
 
     /// Whether two files have the same content.
     private static func isSame(_ one: String, _ other: String) -> Bool {
-        var first = stat()
-        var second = stat()
-        guard unsafe stat(one, &first) == 0, unsafe stat(other, &second) == 0 else { return false }
-        if first.st_ino == second.st_ino, first.st_dev == second.st_dev { return true }
+        guard let first = FileStatus(one), let second = FileStatus(other) else { return false }
+        if first.isSameFile(as: second) { return true }
         let fileSystem = POSIXFileSystem()
-        guard first.st_size == second.st_size, let left = try? fileSystem.open(one, .read),
+        guard first.size == second.size, let left = try? fileSystem.open(one, .read),
             let right = try? fileSystem.open(other, .read)
         else { return false }
         let step = 1 << 20
-        for offset in stride(from: 0, to: Int64(first.st_size), by: step) {
+        for offset in stride(from: 0, to: first.size, by: step) {
             guard let part = try? left.read(at: offset, count: step),
                 part == (try? right.read(at: offset, count: step))
             else { return false }

@@ -4,19 +4,12 @@ internal import AviaryJute
 import Messages
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A file that only one user may read.
 enum PrivateFile {
     /// Replaces the file as a whole; durable on return.
-    static func write(_ text: String, to path: String, for user: UInt32 = getuid()) throws {
+    static func write(_ text: String, to path: String, for user: UInt32 = OwnProcess.user) throws {
         let fileSystem = POSIXFileSystem()
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
         let new = path + ".tmp"
@@ -25,7 +18,8 @@ enum PrivateFile {
         try fileSystem.createPrivately(new)
         let file = try fileSystem.open(new, .update)
         try file.write(Array(text.utf8).rawSpan, at: 0)
-        guard unsafe chown(new, user, gid_t.max) == 0 else {
+        // The largest number keeps the group.
+        do { try Files.setOwner(user, .max, of: new) } catch {
             throw LauncherError("\(new) cannot be given to the user \(user)")
         }
         try file.sync()

@@ -6,14 +6,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 extension ReplaceableServer {
     /// Ends the process, if it runs, and starts the other server.
     ///
@@ -76,32 +68,29 @@ extension ReplaceableServer {
     }
 
     /// Waits until the server answers or ends; returns whether it runs.
-    private func isUp(_ pid: pid_t) -> Bool {
+    private func isUp(_ pid: Int32) -> Bool {
         for _ in Attempts(seconds: 30, pause: 20) {
             ProcessEnding.reap()
-            if kill(pid, 0) != 0 { return false }
+            do { try Signal.probe.send(to: pid) } catch { return false }
             if ReplaceableServer.answers(place) { return true }
         }
         return true
     }
 
     /// Writes the process id where Apache's scripts look for it.
-    func note(_ new: pid_t) {
+    func note(_ new: Int32) {
         guard let configuration, let image = ProcessImage(of: new),
             let path = image.pidFile(configuration)
         else { return }
         // The user of the server chooses this path, so root writes only a file of that user, or one that
         // names the old server.
-        let descriptor = unsafe open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
-        guard descriptor >= 0 else { return }
-        defer { _ = Platform.close(descriptor) }
-        var file = stat()
-        guard unsafe fstat(descriptor, &file) == 0, file.st_mode & S_IFMT == S_IFREG else { return }
+        guard let descriptor = try? Descriptor.open(path, [.write, .noFollow, .nonBlocking]) else {
+            return
+        }
+        defer { Descriptor.close(descriptor) }
+        guard let file = FileStatus(descriptor: descriptor), file.kind == .file else { return }
         let named = KernelFile.lines(path).first.flatMap { Int32($0) }
-        guard file.st_uid == image.user || (named != nil && named == pid),
-            ftruncate(descriptor, 0) == 0
-        else { return }
-        let number = Array("\(new)\n".utf8)
-        _ = unsafe pwrite(descriptor, number, number.count, 0)
+        guard file.owner == image.user || (named != nil && named == pid) else { return }
+        Descriptor.overwrite(descriptor, with: "\(new)\n")
     }
 }

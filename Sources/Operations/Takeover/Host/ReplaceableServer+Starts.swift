@@ -31,15 +31,15 @@ extension ReplaceableServer {
     ///
     /// It throws if there are jobs that aviary cannot judge, unless they are accepted.
     func notesOnStarts(
-        for wanted: ServerProduct, image: String, areAccepted: Bool
+        for desired: ServerProduct, image: String, areAccepted: Bool
     ) throws(LauncherError) -> [String] {
         if case .container(let takeover) = way {
-            return try takeover.notes(for: wanted, image: image)
+            return try takeover.notes(for: desired, image: image)
         }
         guard let starts, let configuration else { return [] }
         let starter = pid.map { ServerStarter(of: $0) }
         let loops = starts.loops(except: starter?.parents ?? [])
-        let survey = wanted == .aviary ? starts.survey() : OldStarts.Survey()
+        let survey = desired == .aviary ? starts.survey() : OldStarts.Survey()
         let problems =
             [starter?.problem].compactMap(\.self) + loops.map(\.problem) + survey.problems
         guard problems.isEmpty || (areAccepted && !survey.isBlocked) else {
@@ -50,7 +50,7 @@ extension ReplaceableServer {
             (survey.hasMentions ? "unless one of these does, " : "")
             + "no systemd unit and no crontab starts it after a reboot. If a script does, let "
         let dependants = starts.unit.map { DependentUnits(unit: $0).notes } ?? []
-        guard wanted == .aviary else {
+        guard desired == .aviary else {
             let changed =
                 starts.changed.map { "\($0) starts Apache ZooKeeper again, as before" }
                 + starts.withdrawals.map {

@@ -1,6 +1,7 @@
 // Replaces a server that systemd runs: the same unit starts the other product.
 
 import Messages
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 import SystemCalls

@@ -2,17 +2,11 @@
 // zoo.cfg, user and data. What started the old server starts the new one from then on.
 
 import Messages
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A server of this host that aviary can replace.
 struct ReplaceableServer {
@@ -26,7 +20,7 @@ struct ReplaceableServer {
     enum Standing: Equatable {
         /// It belongs to the other product, or does not run.
         case replaceable
-        /// It belongs to the wanted product, but may not answer yet.
+        /// It belongs to the desired product, but may not answer yet.
         case done
         /// An earlier takeover has started it with another build of Aviary, of this version.
         case outdated(String)
@@ -78,7 +72,7 @@ struct ReplaceableServer {
         } else {
             throw LauncherError(
                 "no process and no container with this client port was found on its host. "
-                    + (getuid() == 0
+                    + (OwnProcess.user == 0
                         ? "Start the server, and type the same again"
                         : "Only root sees those of all users"))
         }
@@ -90,7 +84,7 @@ struct ReplaceableServer {
     }
 
     private func checkRights() throws(LauncherError) {
-        guard getuid() != 0 else { return }
+        guard OwnProcess.user != 0 else { return }
         switch way {
         case .unit(let takeover):
             throw LauncherError("it belongs to \(takeover.unit), which only root can change")
@@ -165,12 +159,12 @@ struct ReplaceableServer {
     }
 
     /// Returns what must be done; throws if the server cannot be replaced in this direction.
-    func standing(for wanted: ServerProduct, image: String) throws(LauncherError) -> Standing {
+    func standing(for desired: ServerProduct, image: String) throws(LauncherError) -> Standing {
         if case .container(let takeover) = way {
-            return try takeover.standing(for: wanted, image: image)
+            return try takeover.standing(for: desired, image: image)
         }
-        if let pid, product == wanted {
-            guard wanted == .aviary, isTakenOver, !(try InstalledProgram().isRunning(in: pid))
+        if let pid, product == desired {
+            guard desired == .aviary, isTakenOver, !(try InstalledProgram().isRunning(in: pid))
             else { return .done }
             try checkRights()
             return .outdated(InstalledProgram.title(of: pid))
@@ -179,9 +173,9 @@ struct ReplaceableServer {
         switch way {
         case .unit(let takeover):
             // While it is stopped, an interrupted way back may have removed the sign already.
-            guard wanted == .aviary || takeover.isReplaced || pid == nil else { throw unknownStart }
+            guard desired == .aviary || takeover.isReplaced || pid == nil else { throw unknownStart }
         case .process:
-            guard wanted == .aviary || TakeoverRecord(port: place.port)?.image != nil else {
+            guard desired == .aviary || TakeoverRecord(port: place.port)?.image != nil else {
                 throw unknownStart
             }
             try SystemdService.requireLastingProcesses()

@@ -6,14 +6,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A lock that ends with its process.
 ///
 /// If a launcher is killed, its service on this host still completes the replacement. The next launcher
@@ -30,15 +22,15 @@ struct TakeoverLock: ~Copyable {
     }
 
     init(_ path: String, isCreating: Bool, seconds: Double) throws(LauncherError) {
-        let flags = O_RDWR | O_CLOEXEC | (isCreating ? O_CREAT : 0)
-        let descriptor = Platform.open(path, flags, 0o600)
-        guard descriptor >= 0 || !isCreating else {
-            throw LauncherError("\(path): \(Platform.text(of: errno))")
+        var descriptor: CInt = -1
+        let options: Descriptor.Options = isCreating ? [.readWrite, .create] : .readWrite
+        do { descriptor = try Descriptor.open(path, options, mode: 0o600) } catch {
+            if isCreating { throw LauncherError("\(path): \(error)") }
         }
         let end = MonotonicClock.seconds() + seconds
-        while descriptor >= 0, flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
+        while descriptor >= 0, !Descriptor.tryLock(descriptor) {
             guard MonotonicClock.seconds() < end else {
-                _ = Platform.close(descriptor)
+                Descriptor.close(descriptor)
                 throw LauncherError(
                     "another takeover is still replacing it. Type the same again in a minute")
             }
@@ -47,5 +39,5 @@ struct TakeoverLock: ~Copyable {
         self.descriptor = descriptor
     }
 
-    deinit { if descriptor >= 0 { _ = Platform.close(descriptor) } }
+    deinit { Descriptor.close(descriptor) }
 }

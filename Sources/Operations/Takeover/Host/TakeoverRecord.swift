@@ -1,15 +1,9 @@
 // What a takeover has replaced on this host. It is kept until the old server is back.
 
+import ServerHosts
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The old server at a client port, and how it was started.
 struct TakeoverRecord: Equatable {
@@ -23,10 +17,10 @@ struct TakeoverRecord: Equatable {
     /// The folder of all records of this host and user.
     static var folder: String {
         func variable(_ name: String) -> String? {
-            unsafe getenv(name).map { unsafe String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+            ProcessEnvironment[name].flatMap { $0.isEmpty ? nil : $0 }
         }
         if let home = variable("AVIARY_HOME"), home.hasPrefix("/") { return home + "/.replaced" }
-        if getuid() == 0 { return SSHSettings().directory + "/.replaced" }
+        if OwnProcess.user == 0 { return SSHSettings().directory + "/.replaced" }
         return (variable("HOME") ?? "/tmp") + "/.local/state/aviary/.replaced"
     }
 
@@ -74,7 +68,7 @@ struct TakeoverRecord: Equatable {
 
     static func makeFolder(_ folder: String = folder) throws(StorageError) {
         try POSIXFileSystem().makeDirectory(folder)
-        _ = unsafe chmod(folder, 0o700)
+        try? Files.setMode(0o700, of: folder)
     }
 
     static func remove(port: Int) { try? POSIXFileSystem().remove(path(port)) }

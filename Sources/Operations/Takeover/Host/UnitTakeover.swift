@@ -3,17 +3,11 @@
 
 internal import Configuration
 import Messages
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A systemd unit that runs a server of Apache ZooKeeper, or Aviary in its place.
 struct UnitTakeover {
@@ -64,7 +58,7 @@ struct UnitTakeover {
         for file in files + [optionsFile] where try fileSystem.exists(file) {
             try fileSystem.remove(file)
         }
-        _ = unsafe rmdir(folder)
+        try? Files.removeDirectory(folder)
     }
 
     /// Whether systemd has given up on the server, or is about to start it again.

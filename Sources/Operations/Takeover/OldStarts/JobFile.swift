@@ -4,17 +4,11 @@
 internal import AviaryJute
 import Formats
 import Messages
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A crontab or a start script of this host.
 enum JobFile: Equatable {
@@ -35,11 +29,11 @@ enum JobFile: Equatable {
             ((try? fileSystem.list(root + path)) ?? []).filter { !$0.hasPrefix(".") }.sorted()
         }
         var users: [String] = []
-        if getuid() == 0 {
+        if OwnProcess.user == 0 {
             let spool = spools.first { (try? fileSystem.exists(root + $0)) ?? false }
-            users = names(spool ?? "/nowhere").filter { unsafe getpwnam($0) != nil }
-        } else if root.isEmpty, let entry = unsafe getpwuid(getuid()) {
-            users = [unsafe String(cString: entry.pointee.pw_name)]
+            users = names(spool ?? "/nowhere").filter { UserAccount(named: $0) != nil }
+        } else if root.isEmpty, let own = UserAccount(id: OwnProcess.user) {
+            users = [own.name]
         }
         let isDebian = (try? fileSystem.exists(root + "/etc/debian_version")) ?? false
         // An earlier release has also changed files that cron skips.
@@ -52,12 +46,12 @@ enum JobFile: Equatable {
         var scripts: [String] = []
         for path in ["/etc/rc.local", "/etc/rc.d/rc.local"] {
             // One of them can be a link to the other one.
-            guard let found = real(root + path), !scripts.contains(found) else { continue }
+            guard let found = Files.resolved(root + path), !scripts.contains(found) else { continue }
             scripts.append(found)
         }
         var all = users.map { JobFile.user($0) }
         for path in files {
-            if let found = real(root + path) { all.append(.file(found, .systemCrontab)) }
+            if let found = Files.resolved(root + path) { all.append(.file(found, .systemCrontab)) }
         }
         return all + scripts.map { JobFile.file($0, .script) }
     }
@@ -68,13 +62,6 @@ enum JobFile: Equatable {
             return !["~", ".rpmsave", ".rpmorig", ".rpmnew"].contains { name.hasSuffix($0) }
         }
         return name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0)) }
-    }
-
-    /// Returns the path without symbolic links; nil if there is no such file.
-    private static func real(_ path: String) -> String? {
-        guard let found = unsafe realpath(path, nil) else { return nil }
-        defer { unsafe free(found) }
-        return unsafe String(cString: found)
     }
 
     /// The user whose jobs these are; root for scripts.
@@ -122,7 +109,7 @@ enum JobFile: Equatable {
     var isWritable: Bool {
         guard case .file(let path, _) = self else { return true }
         let folder = path.split(separator: "/").dropLast().map { "/\($0)" }.joined()
-        return unsafe access(path, W_OK) == 0 && access(folder, W_OK) == 0
+        return Files.may(.write, path) && Files.may(.write, folder)
     }
 
     /// Replaces the jobs.
@@ -163,15 +150,15 @@ enum JobFile: Equatable {
     }
 
     /// Only root may name a user.
-    private func option(_ user: String) -> [String] { getuid() == 0 ? ["-u", user] : [] }
+    private func option(_ user: String) -> [String] { OwnProcess.user == 0 ? ["-u", user] : [] }
 
     /// What an operator types to make a line a comment.
-    func remedy(line: Int, byRoot isRoot: Bool = getuid() == 0) -> String {
+    func remedy(line: Int, byRoot isRoot: Bool = OwnProcess.user == 0) -> String {
         edit(line, "s/^/\(mark)/", isRoot)
     }
 
     /// What an operator types to undo `remedy`.
-    func withdrawal(line: Int, byRoot isRoot: Bool = getuid() == 0) -> String {
+    func withdrawal(line: Int, byRoot isRoot: Bool = OwnProcess.user == 0) -> String {
         edit(line, "s/^\(mark)//", isRoot)
     }
 

@@ -113,8 +113,8 @@ struct OldScripts {
     }
 
     /// The command that lets a script run at each boot, or not.
-    private static func tool(_ name: String, _ verb: String) -> String {
-        "update-rc.d \(ShellWord.quoted(name)) \(verb)"
+    private static func tool(_ name: String, _ subcommand: String) -> String {
+        "update-rc.d \(ShellWord.quoted(name)) \(subcommand)"
     }
 
     /// Disables the scripts that certainly start the server.
@@ -140,10 +140,10 @@ struct OldScripts {
         (KernelFile.text(record) ?? "").split(separator: "\n").map(String.init)
     }
 
-    private func tell(_ name: String, _ verb: String) throws(LauncherError) {
-        let done = host.run(["update-rc.d", name, verb], 20)
+    private func tell(_ name: String, _ subcommand: String) throws(LauncherError) {
+        let done = host.run(["update-rc.d", name, subcommand], 20)
         guard done.code == 0 else {
-            throw LauncherError("\(OldScripts.tool(name, verb)): \(done.complaint)")
+            throw LauncherError("\(OldScripts.tool(name, subcommand)): \(done.complaint)")
         }
     }
 }

@@ -8,14 +8,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// What can start the old server at a client port of this host, in addition to the program that runs it now.
 struct OldStarts {
     /// The path of its zoo.cfg.
@@ -27,7 +19,7 @@ struct OldStarts {
     var server: ProcessImage?
     var host = HostSystem()
     /// Whether root types the commands that this type names.
-    var isTypedByRoot = getuid() == 0
+    var isTypedByRoot = OwnProcess.user == 0
 
     /// What a takeover says about them before it begins.
     struct Survey: Equatable {
@@ -51,7 +43,7 @@ struct OldStarts {
                 let isUnit = HostSystem.isInitScript(path) && host.hasSystemd
                 return isUnit ? nil : OldStarts.script(path)
             },
-            home: { unsafe getpwnam($0).map { unsafe String(cString: $0.pointee.pw_dir) } })
+            home: { UserAccount(named: $0)?.home })
     }
 
     private var units: OldUnits { OldUnits(command, except: unit, on: host) }
@@ -70,9 +62,8 @@ struct OldStarts {
 
     /// Returns the text of a script; nil for other files.
     static func script(_ path: String) -> String? {
-        var file = stat()
         // A pipe would never end.
-        guard unsafe stat(path, &file) == 0, file.st_mode & S_IFMT == S_IFREG else { return nil }
+        guard FileStatus(path)?.kind == .file else { return nil }
         let beginning = try? POSIXFileSystem().open(path, .read).read(at: 0, count: 2)
         // A shell also runs a script without a first line that names it.
         guard beginning == Array("#!".utf8) || path.hasSuffix(".sh") else { return nil }
@@ -81,11 +72,7 @@ struct OldStarts {
 
     /// Whether two paths lead to the same file; nil if the first one leads nowhere.
     private static func isSame(_ path: String, _ other: String) -> Bool? {
-        var first = stat()
-        var second = stat()
-        guard unsafe stat(path, &first) == 0 else { return nil }
-        return unsafe stat(other, &second) == 0 && first.st_ino == second.st_ino
-            && first.st_dev == second.st_dev
+        FileStatus(path)?.isSameFile(as: FileStatus(other))
     }
 
     /// Returns what a takeover would change, and what it cannot judge or change.
@@ -176,7 +163,7 @@ struct OldStarts {
                 && !parents.contains { $0.pid == script.process.pid }
         }
         // A job of cron ends soon, and its line is judged as such.
-        for _ in Attempts(seconds: host.patience, pause: 200) {
+        for _ in Attempts(seconds: host.scriptTimeout, pause: 200) {
             if found.isEmpty { break }
             let now = host.scripts().map { [String($0.process.pid)] + $0.process.words }
             found.removeAll { !now.contains([String($0.process.pid)] + $0.process.words) }
@@ -239,21 +226,17 @@ struct OldStarts {
     /// Every user can read /etc/cron.d, and cron ignores a file that has a line of 1000 characters.
     private func script(starting aviary: ProcessImage, by user: String) throws -> String? {
         guard var text = aviary.line(of: user, logging: TakeoverRecord.path(port) + ".log"),
-            let entry = unsafe getpwnam(user)
+            let runner = UserAccount(named: user)?.id
         else { return nil }
-        let runner = unsafe entry.pointee.pw_uid
         // Root does not write where the user of the server can put a link.
         if runner == aviary.user, let file = aviary.pidFile(configuration) {
             text += "\n[ ! -f \(ShellWord.quoted(file)) ] || echo $! >\(ShellWord.quoted(file))"
         }
-        try PrivateFile.write(text + "\n", to: startScript, for: getuid() == 0 ? runner : getuid())
+        try PrivateFile.write(text + "\n", to: startScript, for: OwnProcess.user == 0 ? runner : OwnProcess.user)
         // The mask of root can close new folders to the user of the job.
         if host.isRoot {
             for folder in [host.startScripts, host.startScripts + "/.."] {
-                var status = stat()
-                if unsafe stat(folder, &status) == 0 {
-                    _ = unsafe chmod(folder, status.st_mode | 0o11)
-                }
+                if let mode = FileStatus(folder)?.mode { try? Files.setMode(mode | 0o11, of: folder) }
             }
         }
         return "/bin/sh \(ShellWord.quoted(startScript))"

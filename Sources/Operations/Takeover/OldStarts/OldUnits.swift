@@ -2,17 +2,10 @@
 // takeover, they start nothing. If the server has no unit of its own, one of them starts Aviary.
 
 import Formats
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
 
 /// The other systemd units of this host that start the same server.
 struct OldUnits {

@@ -23,7 +23,7 @@ struct StartCommand {
         "grep", "logger", "mkdir", "nc", "pgrep", "pidof", "ps", "sleep", "source", "test", "true",
         "ulimit", "umask", "wait", "wc",
     ]
-    private static let verbs: Set = ["start", "start-foreground", "restart"]
+    private static let subcommands: Set = ["start", "start-foreground", "restart"]
     /// Where a shell finds programs.
     private static let folders = [
         "/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin",
@@ -137,9 +137,9 @@ struct StartCommand {
             folder = rest.dropFirst().first
             rest = rest.dropFirst(2)
         }
-        guard let verb = rest.first else { return .harmless }
-        if verb.contains("$") { return .unclear }
-        guard StartCommand.verbs.contains(verb) else { return .harmless }
+        guard let subcommand = rest.first else { return .harmless }
+        if subcommand.contains("$") { return .unclear }
+        guard StartCommand.subcommands.contains(subcommand) else { return .harmless }
         let named = rest.dropFirst().first
         if let named, named.contains("/") { return belongs(to: [place.path(named)]) }
         let file = named ?? "zoo.cfg"

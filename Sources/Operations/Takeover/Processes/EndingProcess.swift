@@ -7,14 +7,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A process that must end before another server starts.
 struct EndingProcess {
     let pid: Int32
@@ -38,12 +30,14 @@ struct EndingProcess {
     /// Ends it, if it still runs, and returns when it has ended.
     func end() throws(LauncherError) {
         guard isRunning else { return }
-        guard kill(pid, SIGTERM) == 0 || errno == ESRCH else {
-            throw LauncherError("its process \(pid) cannot be ended: \(Platform.text(of: errno))")
+        do { try Signal.terminate.send(to: pid) } catch {
+            guard error == .noProcess else {
+                throw LauncherError("its process \(pid) cannot be ended: \(error)")
+            }
         }
         for count in 0..<1500 {
             guard isRunning else { return }
-            if count == 1000 { kill(pid, SIGKILL) }
+            if count == 1000 { try? Signal.kill.send(to: pid) }
             MonotonicClock.sleep(milliseconds: 10)
         }
         throw LauncherError("its process \(pid) does not end")

@@ -48,8 +48,8 @@ extension LocalServer {
     /// Whether a process has another network, and so its own ports, or is in a container.
     static func isElsewhere(_ pid: Int32) -> Bool {
         ["net", "pid"].contains { name in
-            let other = ProcessImage.target("/proc/\(pid)/ns/\(name)")
-            return other != nil && other != ProcessImage.target("/proc/self/ns/\(name)")
+            let other = Files.target(ofLink: "/proc/\(pid)/ns/\(name)")
+            return other != nil && other != Files.target(ofLink: "/proc/self/ns/\(name)")
         }
     }
 
@@ -60,7 +60,7 @@ extension LocalServer {
 
     /// Runs a check in the working directory of the server, where the relative paths of its zoo.cfg begin.
     func inItsFolder<Result>(_ check: () -> Result) -> Result {
-        guard let own = ProcessImage.target("/proc/self/cwd"),
+        guard let own = Files.target(ofLink: "/proc/self/cwd"),
             (try? Files.changeDirectory(to: "/proc/\(pid)/cwd")) != nil
         else { return check() }
         defer { try? Files.changeDirectory(to: own) }
@@ -70,7 +70,7 @@ extension LocalServer {
     /// Returns the absolute path of a file that a process names.
     private static func absolute(_ path: String, in pid: Int32) -> String? {
         if path.hasPrefix("/") { return path }
-        return ProcessImage.target("/proc/\(pid)/cwd").map { $0 + "/" + path }
+        return Files.target(ofLink: "/proc/\(pid)/cwd").map { $0 + "/" + path }
     }
 
     /// Returns the product that a process belongs to; nil for other programs.
@@ -119,7 +119,7 @@ extension LocalServer {
         }
         let owner = LockHolders.processes.first { pid in
             ((try? POSIXFileSystem().list("/proc/\(pid)/fd")) ?? []).contains {
-                sockets.contains(ProcessImage.target("/proc/\(pid)/fd/\($0)") ?? "")
+                sockets.contains(Files.target(ofLink: "/proc/\(pid)/fd/\($0)") ?? "")
             }
         }
         return owner.flatMap { RunningProcess(of: $0) }

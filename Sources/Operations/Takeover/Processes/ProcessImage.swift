@@ -8,14 +8,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The command line and the surroundings of a process.
 struct ProcessImage: Equatable {
     /// The program and its arguments.
@@ -40,19 +32,15 @@ struct ProcessImage: Equatable {
             }
         }
         guard let words = list("cmdline"), !words.isEmpty, let environment = list("environ"),
-            let directory = ProcessImage.target("/proc/\(pid)/cwd")
+            let directory = Files.target(ofLink: "/proc/\(pid)/cwd"), let status = FileStatus("/proc/\(pid)")
         else { return nil }
-        var status = stat()
-        guard unsafe stat("/proc/\(pid)", &status) == 0 else { return nil }
         self.words = words
         self.environment = environment
         self.directory = directory
-        user = status.st_uid
-        group = status.st_gid
-        var file = stat()
-        let isFile =
-            unsafe stat("/proc/\(pid)/fd/1", &file) == 0 && file.st_mode & S_IFMT == S_IFREG
-        output = isFile ? ProcessImage.target("/proc/\(pid)/fd/1") : nil
+        user = status.owner
+        group = status.group
+        let isFile = FileStatus("/proc/\(pid)/fd/1")?.kind == .file
+        output = isFile ? Files.target(ofLink: "/proc/\(pid)/fd/1") : nil
         let limit = KernelFile.lines("/proc/\(pid)/limits").first { $0.hasPrefix("Max open files") }
         openFilesMax = limit?.split(separator: " ").dropFirst(3).first.flatMap { Int($0) }
     }
@@ -64,11 +52,10 @@ struct ProcessImage: Equatable {
             return
         }
         let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
-        var status = stat()
-        let isThere = unsafe stat("/proc/\(pid)", &status) == 0
+        let status = FileStatus("/proc/\(pid)")
         self.init(
-            words: words.map(String.init), user: isThere ? status.st_uid : getuid(),
-            group: isThere ? status.st_gid : getgid())
+            words: words.map(String.init), user: status?.owner ?? OwnProcess.user,
+            group: status?.group ?? OwnProcess.group)
     }
 
     init(
@@ -84,48 +71,31 @@ struct ProcessImage: Equatable {
         self.openFilesMax = openFilesMax
     }
 
-    static var isRoot: Bool { getuid() == 0 }
-
-    /// Returns the target of a symbolic link.
-    static func target(_ path: String) -> String? {
-        var buffer = [CChar](repeating: 0, count: 4096)
-        let count = unsafe readlink(path, &buffer, buffer.count)
-        guard count > 0 else { return nil }
-        return String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
-
     /// The names of the user and the group; nil if one of them has no name.
     var ownerNames: (name: String, group: String)? {
-        guard let entry = unsafe getpwuid(user), let other = unsafe getgrgid(group) else {
+        guard let owner = UserAccount(id: user), let group = UserAccount.name(ofGroup: group) else {
             return nil
         }
-        return unsafe (
-            String(cString: entry.pointee.pw_name), String(cString: other.pointee.gr_name)
-        )
+        return (owner.name, group)
     }
 
     /// Starts the program in a session of its own; returns its process id.
-    func start(logging log: String) -> pid_t? {
-        let file = output ?? log
-        let flags = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC
-        let descriptor = unsafe open(file, flags, mode_t(0o640))
-        guard descriptor >= 0 else { return nil }
-        defer { _ = Platform.close(descriptor) }
-        _ = fchown(descriptor, user, group)
+    func start(logging log: String) -> Int32? {
+        guard let descriptor = try? Descriptor.open(output ?? log, [.write, .create, .append], mode: 0o640)
+        else { return nil }
+        defer { Descriptor.close(descriptor) }
+        try? Descriptor.setOwner(user, group, of: descriptor)
         let limit = openFilesMax.map { "ulimit -n \($0) 2>/dev/null; " } ?? ""
         var command = ["-c", "cd \"$0\" && { \(limit)exec \"$@\"; }", directory]
-        if getuid() == 0, user != 0 { command += setpriv }
-        let (pid, failure) = LocalProcess.spawn(
+        if OwnProcess.user == 0, user != 0 { command += setpriv }
+        return try? Processes.spawn(
             "/bin/sh", command + words, adding: environment, [(descriptor, 1), (descriptor, 2)])
-        return failure == 0 ? pid : nil
     }
 
     /// Returns the command with which cron or a script starts the program; nil if the user who runs it
     /// there may not do that.
     func line(of name: String, logging log: String) -> String? {
-        guard let entry = unsafe getpwnam(name) else { return nil }
-        let runner = unsafe entry.pointee.pw_uid
-        guard runner == user || runner == 0 else { return nil }
+        guard let runner = UserAccount(named: name)?.id, runner == user || runner == 0 else { return nil }
         var command = ["exec", "env"]
         let kept = ServerEnvironment.keptName + "="
         command += environment.filter { $0.hasPrefix(kept) && $0 != kept }

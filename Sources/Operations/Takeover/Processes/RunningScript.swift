@@ -1,16 +1,10 @@
 // The scripts that run on a host. One of them can start the old server again although it is not a parent
 // of the server: 'zkServer.sh start' leaves the server in the background.
 
+import ServerHosts
 internal import ServerProbes
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A script that runs now.
 struct RunningScript: Equatable {
@@ -22,13 +16,13 @@ struct RunningScript: Equatable {
 
     /// Returns those of this host, without the ones that wait for this program.
     static var all: [RunningScript] {
-        let own = RunningProcess.line(from: getpid()).map(\.pid)
+        let own = RunningProcess.line(from: OwnProcess.id).map(\.pid)
         return LockHolders.processes.compactMap { pid in
             guard !own.contains(pid), let process = RunningProcess(of: pid), process.isScript,
                 !LocalServer.isElsewhere(pid)
             else { return nil }
             return RunningScript(
-                process: process, folder: ProcessImage.target("/proc/\(pid)/cwd"),
+                process: process, folder: Files.target(ofLink: "/proc/\(pid)/cwd"),
                 group: ServerStarter.group(of: pid))
         }
     }

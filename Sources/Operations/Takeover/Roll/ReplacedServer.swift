@@ -2,17 +2,11 @@
 
 internal import Configuration
 import Formats
+import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A running server that a person replaces by hand.
 struct ReplacedServer {
@@ -82,7 +76,7 @@ struct ReplacedServer {
         }
         let isEndedAtLogout = (try? SystemdService.requireLastingProcesses()) == nil
         isRootNeeded =
-            getuid() == 0 || getuid() != image.user || server.unit != nil || !formerUnits.isEmpty
+            OwnProcess.user == 0 || OwnProcess.user != image.user || server.unit != nil || !formerUnits.isEmpty
             || isEndedAtLogout
         starts.isTypedByRoot = isRootNeeded
         (remedies, doubts, withdrawals) = (starts.remedies, starts.doubts, starts.withdrawals)

@@ -3,17 +3,10 @@
 
 internal import Configuration
 import Formats
-package import ServerProbes
+import ServerHosts
+import ServerProbes
 internal import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
 
 /// The commands that replace one server, on the server's own host.
 struct ServerReplacement: Equatable {

@@ -1,6 +1,7 @@
 // The settings that a running server has besides its zoo.cfg, and how its successor gets them.
 
 internal import Configuration
+import ServerHosts
 internal import ServerProbes
 internal import Storage
 

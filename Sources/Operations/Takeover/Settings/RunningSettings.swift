@@ -1,6 +1,7 @@
 // What a takeover compares before and after it has replaced a server.
 
 internal import Configuration
+import ServerHosts
 
 /// The settings that the process of a server runs with.
 struct RunningSettings {
