@@ -263,7 +263,7 @@ let package = Package(
                 "EnsembleDoctor", "EnsemblePlan", "Ensembles", "Faults", "Formats",
                 "InteractiveShell", "Manifests", "Messages", "Runtimes", "Salvage", "ServerCore",
                 "ServerDriver", "ServerHosts", "ServerProbes", "SpecImport", "Specs", "Storage",
-                "SystemCalls", "TreeFiles",
+                "SystemCalls", "Takeover", "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
         .target(

@@ -44,7 +44,8 @@ package struct NetworkAddress: Hashable, Sendable {
         var addresses: [NetworkAddress] = []
         var next = unsafe list
         while let info = unsafe next?.pointee {
-            let bytes = unsafe UnsafeRawBufferPointer(start: info.ai_addr, count: Int(info.ai_addrlen))
+            let bytes = unsafe UnsafeRawBufferPointer(
+                start: info.ai_addr, count: Int(info.ai_addrlen))
             addresses.append(NetworkAddress(bytes: unsafe Array(bytes)))
             unsafe next = info.ai_next
         }
@@ -135,7 +136,9 @@ package enum StreamSocket {
     package static func failure(of socket: CInt) -> SystemError? {
         var code: CInt = 0
         var size = socklen_t(MemoryLayout<CInt>.size)
-        guard unsafe getsockopt(socket, SOL_SOCKET, SO_ERROR, &code, &size) == 0 else { return .last }
+        guard unsafe getsockopt(socket, SOL_SOCKET, SO_ERROR, &code, &size) == 0 else {
+            return .last
+        }
         return code == 0 ? nil : SystemError(code)
     }
 

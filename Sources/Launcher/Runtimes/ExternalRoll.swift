@@ -5,7 +5,7 @@ package import AviaryRecords
 internal import EnsemblePlan
 package import Ensembles
 package import Messages
-package import ServerHosts
+import ServerHosts
 package import ServerProbes
 package import Specs
 import SystemCalls
@@ -137,7 +137,7 @@ package final class ExternalRoll {
             """
             server \(unchanged) has restarted, but it is not \(product.name)'s. Nothing more is \
             changed. Make sure that nothing starts the old server again. To go on: \(resume)
-            """)
+            """ as Message)
     }
 
     /// Restarts a server, and returns when the restart was detected.
@@ -163,7 +163,7 @@ package final class ExternalRoll {
             server \(id)\(place) \(restarted.contains(id) ? "has restarted, and " : "")is not up \
             to date \(limit). Nothing more is restarted. Its log says why. Start it, with the old \
             program if the new one fails, and add srvr to its 4lw.commands.whitelist. \(rest)
-            """)
+            """ as Message)
     }
 
     /// The host of a server.

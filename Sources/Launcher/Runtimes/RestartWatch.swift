@@ -74,7 +74,9 @@ enum ListenerProbe {
             return error == .connectionRefused ? .nothing : .unknown
         }
         defer { Descriptor.close(socket) }
-        guard StreamSocket.sendAll(Array("srvr".utf8), to: socket, seconds: 0) else { return .nothing }
+        guard StreamSocket.sendAll(Array("srvr".utf8), to: socket, seconds: 0) else {
+            return .nothing
+        }
         guard isReadable(socket, until: end) else { return .unknown }
         return (try? Descriptor.read(socket, count: 64))?.isEmpty == false ? .something : .nothing
     }
@@ -86,7 +88,9 @@ enum ListenerProbe {
         let end = MonotonicClock.seconds() + timeout
         for address in NetworkAddress.resolve(place.host, place.port) {
             let left = end - MonotonicClock.seconds()
-            guard let socket = try? StreamSocket.connect(to: address, seconds: left) else { continue }
+            guard let socket = try? StreamSocket.connect(to: address, seconds: left) else {
+                continue
+            }
             defer { Descriptor.close(socket) }
             while !isOver(), MonotonicClock.seconds() < end {
                 if isReadable(socket, until: min(end, MonotonicClock.seconds() + 0.1)) { return }

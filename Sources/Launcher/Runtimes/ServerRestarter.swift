@@ -82,7 +82,7 @@ package struct RollTurn {
                     \(place.text) still answers as before: it was not restarted. Nothing more is \
                     restarted. Correct the command: it must restart the server with the id \
                     $AVIARY_ID. To go on: \(roll.resume)
-                    """)
+                    """ as Message)
             }
             // The restart is seen a moment later. Until then, this server would be named as one
             // that must still be restarted.
@@ -144,6 +144,6 @@ package struct CommandRestarter: ServerRestarter {
             """
             the command to restart server \(id) \(ending)\(output). Nothing more is restarted. \
             Check server \(id). To go on: \(roll.resume)
-            """)
+            """ as Message)
     }
 }

@@ -13,7 +13,7 @@ package enum CredentialFile {
             found = try AtomicFile.read(credential, in: POSIXFileSystem())
         } catch {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "the credential \(credential) \(error.message). \(form); 'ls -ld \(credential)' shows "
                     + "what it is")
         }
@@ -23,7 +23,7 @@ package enum CredentialFile {
         let line = FileText.decode(bytes).prefix { $0 != "\n" }
         guard line.contains(":") else {
             throw LauncherError(
-.wrong,
+                .wrong,
                 "the first line of \(credential) is not user:password. \(form)")
         }
         return String(line)

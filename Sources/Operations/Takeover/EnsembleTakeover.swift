@@ -77,7 +77,7 @@ package final class EnsembleTakeover {
                 servers with their old zoo.cfg files
                 """
             throw LauncherError(
-                .misused, "aviary itself starts the servers of \(spec.name). \(advice)")
+                .misused, "aviary itself starts the servers of \(spec.name). \(advice)" as Message)
         }
         try review(spec, doors: [:])
         return try roll(spec, doors: [:])
@@ -190,7 +190,9 @@ package final class EnsembleTakeover {
     ///
     /// A file that was copied from another host cannot be checked with what belongs to it.
     private func check(_ sources: [String], of spec: EnsembleSpec, areAddresses: Bool) throws {
-        if spec.servers.allSatisfy({ $0.dataDir.flatMap { try? POSIXFileSystem().exists($0) } ?? false }) {
+        if spec.servers.allSatisfy({
+            $0.dataDir.flatMap { try? POSIXFileSystem().exists($0) } ?? false
+        }) {
             let refusals = sources.compactMap { ServerProgram.refusal(of: Files.absolute($0)) }
             try refuse(refusals, "from these files")
         } else if hosts == nil, !areAddresses {

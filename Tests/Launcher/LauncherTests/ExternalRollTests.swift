@@ -103,8 +103,9 @@ private func temporary(_ name: String) -> String {
 @Test func `an external roll restarts the named servers, or all`() throws {
     let spec = EnsembleSpec.local(name: "orders", count: 3)
     func roll(_ ids: [Int]) throws -> [Int] {
-        try ExternalRoll(spec, ids, by: OperatorRestarter(), seconds: 1, home: EnsembleHome("/tmp")) { _ in Remedy(.roll) }
-            .left
+        try ExternalRoll(spec, ids, by: OperatorRestarter(), seconds: 1, home: EnsembleHome("/tmp"))
+        { _ in Remedy(.roll) }
+        .left
     }
     #expect(try roll([]) == [1, 2, 3])
     #expect(try roll([3, 1, 3]) == [1, 3])

@@ -6,6 +6,7 @@ import Ensembles
 import Messages
 import ServerHosts
 import ServerProbes
+import SpecImport
 import Specs
 import Storage
 

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Ensembles
 import EnsembleDoctor
+import Ensembles
+import SpecImport
 
 /// The verb `aviary doctor [--fix] [--json]`.
 struct DoctorCommand: AsyncParsableCommand {

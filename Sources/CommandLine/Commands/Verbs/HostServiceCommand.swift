@@ -1,5 +1,6 @@
 import ArgumentParser
 import ServerHosts
+import Takeover
 
 /// The subcommand `aviary host-service`: the remote end of a launcher's ssh connection.
 struct HostServiceCommand: ParsableCommand {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import EnsemblePlan
 import ServerHosts
+import SpecImport
 import Specs
 
 /// The verb `aviary import HOST:PORT,…|PATH…`.

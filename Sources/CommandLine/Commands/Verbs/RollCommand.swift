@@ -3,6 +3,7 @@ import Formats
 import Messages
 import Runtimes
 import Specs
+import SystemCalls
 
 /// The subcommand `aviary roll [ID…] [SPEC] [--binary PATH|--image NAME|--restart COMMAND]`.
 struct RollCommand: AsyncParsableCommand {
@@ -110,7 +111,7 @@ struct RollCommand: AsyncParsableCommand {
                 aviary did not start the servers of \(spec.name). Name the command that restarts \
                 one: \(run: .roll, path, "--restart", example). Or run the command in a terminal \
                 without --restart, and restart each server when aviary names it
-                """)
+                """ as Message)
         }
         let restarter: any ServerRestarter =
             if let restart { CommandRestarter(restart) } else { OperatorRestarter() }

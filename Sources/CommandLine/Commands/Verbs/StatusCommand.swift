@@ -1,6 +1,7 @@
 import ArgumentParser
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import SpecImport
 
 /// The verb `aviary status [--json] [--watch]`.
 struct StatusCommand: AsyncParsableCommand {

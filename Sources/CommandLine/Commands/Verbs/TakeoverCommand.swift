@@ -3,13 +3,9 @@ import EnsemblePlan
 import Formats
 import Messages
 import Runtimes
-import ServerDriver
-import ServerHosts
 import ServerProbes
-import SpecImport
 import Specs
-import Storage
-import SystemCalls
+import Takeover
 
 /// The subcommand `aviary takeover HOST:PORT,…|ZOO_CFG…|SPEC [--back] [--services | --switch COMMAND]`.
 struct TakeoverCommand: AsyncParsableCommand {
@@ -122,7 +118,9 @@ struct TakeoverCommand: AsyncParsableCommand {
             try await options.apply(
                 applier, name: spec.name, done: { text(spec.name, $0) },
                 fields: { [TakeoverCommand.pause(in: $0)] },
-                interrupted: { Program.text("interrupted between two servers. To continue: \(again)") })
+                interrupted: {
+                    Program.text("interrupted between two servers. To continue: \(again)")
+                })
         }
     }
 

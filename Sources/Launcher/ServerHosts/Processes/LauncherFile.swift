@@ -89,7 +89,7 @@ protocol PrivateFileSystem {
 }
 
 extension POSIXFileSystem: PrivateFileSystem {
-    func createPrivately(_ path: String) throws(StorageError) {
+    package func createPrivately(_ path: String) throws(StorageError) {
         let flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC
         let descriptor = Platform.open(path, flags, 0o600)
         guard descriptor >= 0 else {

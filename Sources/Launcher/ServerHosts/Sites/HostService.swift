@@ -117,7 +117,8 @@ package struct HostService {
             let process = LocalProcess(path: words[1], id: id)
             let unit = SystemdService(path: words[1], id: id)
             let isDone =
-                try number == Signal.terminate.number && unit.isInstalled ? unit.stop() : process.signal(number)
+                try number == Signal.terminate.number && unit.isInstalled
+                ? unit.stop() : process.signal(number)
             return HostMessage(words: ["ok", isDone ? "1" : "0"])
         case ("start", 4...):
             guard let id = Int(words[2]) else { return nil }

@@ -94,7 +94,9 @@ struct EngineConnection {
             guard StreamSocket.sendAll(request, to: socket, seconds: 30) else { throw .last }
             Descriptor.setBlocking(true, socket)
             var received: [UInt8] = []
-            while received.count <= answerMax, let chunk = try? Descriptor.read(socket), !chunk.isEmpty {
+            while received.count <= answerMax, let chunk = try? Descriptor.read(socket),
+                !chunk.isEmpty
+            {
                 received += chunk
             }
             return received

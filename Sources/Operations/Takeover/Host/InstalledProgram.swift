@@ -125,7 +125,8 @@ struct InstalledProgram {
     private func removeParts() {
         let fileSystem = POSIXFileSystem()
         for name in (try? fileSystem.list(InstalledProgram.folder)) ?? [] {
-            guard name.hasPrefix("aviary."), let pid = Int32(name.dropFirst(7)), (try? Signal.probe.send(to: pid)) == nil
+            guard name.hasPrefix("aviary."), let pid = Int32(name.dropFirst(7)),
+                (try? Signal.probe.send(to: pid)) == nil
             else { continue }
             try? fileSystem.remove(InstalledProgram.folder + name)
         }

@@ -173,7 +173,9 @@ struct ReplaceableServer {
         switch way {
         case .unit(let takeover):
             // While it is stopped, an interrupted way back may have removed the sign already.
-            guard desired == .aviary || takeover.isReplaced || pid == nil else { throw unknownStart }
+            guard desired == .aviary || takeover.isReplaced || pid == nil else {
+                throw unknownStart
+            }
         case .process:
             guard desired == .aviary || TakeoverRecord(port: place.port)?.image != nil else {
                 throw unknownStart

@@ -62,7 +62,8 @@ package enum TakeoverService {
             payload: Array(notes.joined(separator: "\n").utf8))
     }
 
-    private static func judge(_ server: ReplaceableServer, image: String) throws -> SettingsVerdict {
+    private static func judge(_ server: ReplaceableServer, image: String) throws -> SettingsVerdict
+    {
         guard let file = server.configuration else {
             return try server.containerSettings(image: image)?.verdict ?? SettingsVerdict()
         }
@@ -75,6 +76,8 @@ package enum TakeoverService {
             ProcessEnvironment[String(parts[0])] = String(parts[1])
         }
         guard let pid = server.pid else { return SettingsSource.file(file).verdict }
-        return LocalServer(pid: pid, configuration: file).inItsFolder { SettingsSource.file(file).verdict }
+        return LocalServer(pid: pid, configuration: file).inItsFolder {
+            SettingsSource.file(file).verdict
+        }
     }
 }

@@ -46,7 +46,9 @@ enum JobFile: Equatable {
         var scripts: [String] = []
         for path in ["/etc/rc.local", "/etc/rc.d/rc.local"] {
             // One of them can be a link to the other one.
-            guard let found = Files.resolved(root + path), !scripts.contains(found) else { continue }
+            guard let found = Files.resolved(root + path), !scripts.contains(found) else {
+                continue
+            }
             scripts.append(found)
         }
         var all = users.map { JobFile.user($0) }

@@ -232,11 +232,14 @@ struct OldStarts {
         if runner == aviary.user, let file = aviary.pidFile(configuration) {
             text += "\n[ ! -f \(ShellWord.quoted(file)) ] || echo $! >\(ShellWord.quoted(file))"
         }
-        try PrivateFile.write(text + "\n", to: startScript, for: OwnProcess.user == 0 ? runner : OwnProcess.user)
+        try PrivateFile.write(
+            text + "\n", to: startScript, for: OwnProcess.user == 0 ? runner : OwnProcess.user)
         // The mask of root can close new folders to the user of the job.
         if host.isRoot {
             for folder in [host.startScripts, host.startScripts + "/.."] {
-                if let mode = FileStatus(folder)?.mode { try? Files.setMode(mode | 0o11, of: folder) }
+                if let mode = FileStatus(folder)?.mode {
+                    try? Files.setMode(mode | 0o11, of: folder)
+                }
             }
         }
         return "/bin/sh \(ShellWord.quoted(startScript))"

@@ -32,7 +32,8 @@ struct ProcessImage: Equatable {
             }
         }
         guard let words = list("cmdline"), !words.isEmpty, let environment = list("environ"),
-            let directory = Files.target(ofLink: "/proc/\(pid)/cwd"), let status = FileStatus("/proc/\(pid)")
+            let directory = Files.target(ofLink: "/proc/\(pid)/cwd"),
+            let status = FileStatus("/proc/\(pid)")
         else { return nil }
         self.words = words
         self.environment = environment
@@ -81,7 +82,9 @@ struct ProcessImage: Equatable {
 
     /// Starts the program in a session of its own; returns its process id.
     func start(logging log: String) -> Int32? {
-        guard let descriptor = try? Descriptor.open(output ?? log, [.write, .create, .append], mode: 0o640)
+        guard
+            let descriptor = try? Descriptor.open(
+                output ?? log, [.write, .create, .append], mode: 0o640)
         else { return nil }
         defer { Descriptor.close(descriptor) }
         try? Descriptor.setOwner(user, group, of: descriptor)
@@ -95,7 +98,9 @@ struct ProcessImage: Equatable {
     /// Returns the command with which cron or a script starts the program; nil if the user who runs it
     /// there may not do that.
     func line(of name: String, logging log: String) -> String? {
-        guard let runner = UserAccount(named: name)?.id, runner == user || runner == 0 else { return nil }
+        guard let runner = UserAccount(named: name)?.id, runner == user || runner == 0 else {
+            return nil
+        }
         var command = ["exec", "env"]
         let kept = ServerEnvironment.keptName + "="
         command += environment.filter { $0.hasPrefix(kept) && $0 != kept }

@@ -35,7 +35,7 @@ struct ManualReplacer: ServerRestarter {
             server \(turn.member.id) has other settings than before: \(names). Nothing more is \
             replaced. Restart it in the folder of the old server, and with the -D options of that \
             one in AVIARY_JVMFLAGS. To go on: \(turn.roll.resume)
-            """)
+            """ as Message)
     }
 
     private func settings(at place: ServerPlace) -> RunningSettings? {

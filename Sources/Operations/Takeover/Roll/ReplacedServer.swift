@@ -76,7 +76,8 @@ struct ReplacedServer {
         }
         let isEndedAtLogout = (try? SystemdService.requireLastingProcesses()) == nil
         isRootNeeded =
-            OwnProcess.user == 0 || OwnProcess.user != image.user || server.unit != nil || !formerUnits.isEmpty
+            OwnProcess.user == 0 || OwnProcess.user != image.user || server.unit != nil
+            || !formerUnits.isEmpty
             || isEndedAtLogout
         starts.isTypedByRoot = isRootNeeded
         (remedies, doubts, withdrawals) = (starts.remedies, starts.doubts, starts.withdrawals)

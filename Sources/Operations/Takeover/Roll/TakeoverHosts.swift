@@ -71,7 +71,8 @@ final class TakeoverHosts: ServerRestarter {
                 // A server that answers needs nothing more, but its host can.
                 guard error.code != .wrong else {
                     throw LauncherError(
-                        "server \(member.id) at \(place.text): \(error). To go on: \(roll.resume)")
+                        "server \(member.id) at \(place.text): \(error). To go on: \(roll.resume)"
+                            as Message)
                 }
                 guard place.hasServer else { throw failure(of: member, at: place, error, roll) }
             }
@@ -81,7 +82,8 @@ final class TakeoverHosts: ServerRestarter {
     func restart(_ turn: RollTurn) throws {
         turn.tick()
         // A unit can give its server minutes to end.
-        do { try ask("takeover", turn.place, turn.roll.host(of: turn.member), seconds: 400) } catch {
+        do { try ask("takeover", turn.place, turn.roll.host(of: turn.member), seconds: 400) } catch
+        {
             throw failure(of: turn.member, at: turn.place, error, turn.roll)
         }
         try turn.awaitRestart()
@@ -106,7 +108,7 @@ final class TakeoverHosts: ServerRestarter {
             """
             server \(member.id) at \(place.text) was not replaced: \(error). Nothing more is \
             replaced. To go on: \(roll.resume)
-            """)
+            """ as Message)
     }
 
     @discardableResult
