@@ -2,14 +2,7 @@ import AviaryClient
 import Certificates
 import Configuration
 import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// TLS and the login of the shell's sessions, from `-client-configuration` and the environment.
 struct ConnectionSettings {
@@ -22,11 +15,7 @@ struct ConnectionSettings {
 
     /// The Java options of the environment, in the order of `zkCli.sh`.
     static var javaFlags: String {
-        let names: [String] = ["CLIENT_JVMFLAGS", "JVMFLAGS"]
-        return names.compactMap { name in
-            // The string of the environment is copied at once.
-            unsafe getenv(name).map { unsafe String(cString: $0) }
-        }.joined(separator: " ")
+        ["CLIENT_JVMFLAGS", "JVMFLAGS"].compactMap { ProcessEnvironment[$0] }.joined(separator: " ")
     }
 
     /// Reads the settings for a shell with these options.

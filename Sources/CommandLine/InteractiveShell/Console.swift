@@ -1,10 +1,4 @@
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The output of the shell, with results separate from all other text.
 protocol Console: Sendable {
@@ -20,20 +14,11 @@ extension Console {
 
 /// Writes results to stdout and everything else to stderr.
 struct StandardConsole: Console {
-    func result(_ bytes: [UInt8]) { writeAll(bytes + [UInt8(ascii: "\n")], to: STDOUT_FILENO) }
-    func message(_ text: String) { writeAll(Array((text + "\n").utf8), to: STDERR_FILENO) }
-}
+    func result(_ bytes: [UInt8]) { write(bytes, to: Descriptor.standardOutput) }
+    func message(_ text: String) { write(Array(text.utf8), to: Descriptor.standardError) }
 
-/// Writes all bytes, or stops when the reader has closed its end.
-func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
-    var rest = bytes[...]
-    while !rest.isEmpty {
-        let written = unsafe rest.withUnsafeBytes { bytes in
-            // `write` only reads the buffer, and keeps no pointer to it.
-            unsafe write(descriptor, bytes.baseAddress, bytes.count)
-        }
-        if written < 0, errno == EINTR { continue }
-        guard written > 0 else { return }
-        rest = rest.dropFirst(written)
+    /// Writes a line, or stops when the reader has closed its end.
+    private func write(_ line: [UInt8], to descriptor: CInt) {
+        try? Descriptor.write(line + [UInt8(ascii: "\n")], to: descriptor)
     }
 }

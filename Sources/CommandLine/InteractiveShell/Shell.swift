@@ -1,14 +1,6 @@
 import AviaryClient
 import AviaryRecords
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The ZooKeeper shell: it runs one command, or commands that a user types.
 package enum Shell {
     /// How long a single command waits for its first connection, without `-waitforconnection`.

@@ -4,14 +4,6 @@ import NIOSSL
 import SwiftASN1
 import X509
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Verifies the certificate of the other side of a connection, in place of the TLS library.
 struct CertificateCheck: Sendable {
     let trust: CertificateTrust
@@ -26,8 +18,7 @@ struct CertificateCheck: Sendable {
     /// The event loop is not blocked while the library waits.
     func run(_ shown: [NIOSSLCertificate], _ answer: EventLoopPromise<NIOSSLVerificationResult>) {
         answer.completeWithTask {
-            let now = Int64(time(nil))
-            var reason = await trust.refusal(of: shown, as: purpose, now: now)
+            var reason = await trust.refusal(of: shown, as: purpose, now: TLSIdentity.now)
             if reason == nil, let host { reason = await host.refusal(of: shown) }
             guard let reason else { return .certificateVerified }
             refusal.note(reason)

@@ -2,14 +2,6 @@ package import Configuration
 package import NIOSSL
 package import Storage
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// TLS on the side of a client.
 package enum ClientTLS {
     /// Reads the key and the certificates of a client.
@@ -50,7 +42,7 @@ package enum ClientTLS {
         let trust = CertificateTrust(trusted)
         guard trust.isWhole else { return nil }
         return { shown in
-            let reason = await trust.refusal(of: shown, as: .server, now: Int64(time(nil)))
+            let reason = await trust.refusal(of: shown, as: .server, now: TLSIdentity.now)
             return reason.map { $0.hasPrefix("its ") ? "the server's " + $0.dropFirst(4) : $0 }
         }
     }

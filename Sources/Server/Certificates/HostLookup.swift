@@ -1,13 +1,6 @@
 import NIOCore
 import NIOPosix
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Asks the resolver whether a certificate is for the machine at an address.
 struct HostLookup: Sendable {
@@ -24,10 +17,10 @@ struct HostLookup: Sendable {
     /// Its calls block, so they run on separate threads.
     static let system = HostLookup(
         addresses: { host in
-            (try? await NIOThreadPool.singleton.runIfActive { resolve(host) }) ?? []
+            (try? await NIOThreadPool.singleton.runIfActive { NetworkAddress.resolve(host, 0).map(\.host) }) ?? []
         },
         name: { address in
-            (try? await NIOThreadPool.singleton.runIfActive { reverse(address) }) ?? nil
+            (try? await NIOThreadPool.singleton.runIfActive { address.networkAddress.lookUpName() }) ?? nil
         })
 
     /// Whether one of the names leads to the address.
@@ -42,34 +35,5 @@ struct HostLookup: Sendable {
         }
         guard let host = await name(address), names.include(host) else { return false }
         return await addresses(host).contains(bytes)
-    }
-
-    private static func resolve(_ host: String) -> [[UInt8]] {
-        var list: UnsafeMutablePointer<addrinfo>? = nil
-        guard unsafe getaddrinfo(host, nil, nil, &list) == 0 else { return [] }
-        defer { unsafe freeaddrinfo(list) }
-        var result: [[UInt8]] = []
-        var next = unsafe list
-        while let info = unsafe next?.pointee {
-            unsafe next = info.ai_next
-            guard let address = unsafe info.ai_addr else { continue }
-            let bytes = unsafe Array(
-                UnsafeRawBufferPointer(start: address, count: Int(info.ai_addrlen)))
-            // The address begins after 4 (IPv4) or 8 (IPv6) bytes of the structure.
-            let place = unsafe info.ai_family == AF_INET ? 4..<8 : 8..<24
-            if bytes.count >= place.upperBound { result.append(Array(bytes[place])) }
-        }
-        return result
-    }
-
-    private static func reverse(_ address: SocketAddress) -> String? {
-        var name = [CChar](repeating: 0, count: Int(NI_MAXHOST))
-        let code = unsafe address.withSockAddr { pointer, size in
-            unsafe getnameinfo(
-                pointer, socklen_t(size), &name, socklen_t(name.count), nil, 0, NI_NAMEREQD)
-        }
-        guard code == 0 else { return nil }
-        return String(
-            decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 }

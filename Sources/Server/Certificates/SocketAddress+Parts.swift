@@ -1,6 +1,14 @@
 package import NIOCore
+package import SystemCalls
 
 extension SocketAddress {
+    /// The address for system calls that NIO does not make.
+    package var networkAddress: NetworkAddress {
+        unsafe withSockAddr { start, size in
+            NetworkAddress(systemFormat: unsafe Array(UnsafeRawBufferPointer(start: start, count: size)))
+        }
+    }
+
     /// The 4 or 16 bytes of the address.
     ///
     /// An IPv4 address inside an IPv6 address counts as IPv4.

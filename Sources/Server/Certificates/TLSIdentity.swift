@@ -1,12 +1,5 @@
 import NIOSSL
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A private key, and the certificates that are shown with it.
 struct TLSIdentity {
@@ -17,7 +10,7 @@ struct TLSIdentity {
     var replacedAfter: Int64?
 
     /// The time in seconds since 1970.
-    static var now: Int64 { Int64(time(nil)) }
+    static var now: Int64 { Int64(WallClock.seconds()) }
 
     /// Chooses among the entries of a key store as Java does: the first valid one, else the first.
     static func choose(_ entries: [TLSIdentity], now: Int64) -> TLSIdentity? {

@@ -1,10 +1,5 @@
 internal import Storage
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The resources that a process has used; known only on Linux, where a file contains them.
 package struct ProcessUsage: Equatable, Sendable {
@@ -37,11 +32,11 @@ package struct ProcessUsage: Equatable, Sendable {
                 let user = line.number(14), let system = line.number(15),
                 let started = line.beginning, let pages = line.number(24)
             else { return nil }
-            let ticks = Double(max(1, sysconf(Int32(_SC_CLK_TCK))))
+            let ticks = Double(OwnProcess.ticksPerSecond)
             return ProcessUsage(
                 processorSeconds: Double(user + system) / ticks,
                 ageSeconds: max(0.01, up - Double(started) / ticks),
-                residentBytes: pages * max(4096, sysconf(Int32(_SC_PAGESIZE))),
+                residentBytes: pages * OwnProcess.pageSize,
                 isPaused: line.isPaused)
         #endif
     }

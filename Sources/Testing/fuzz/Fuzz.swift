@@ -1,10 +1,5 @@
 import Fuzzing
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import SystemCalls
 
 /// Feeds inputs to the parsers until one of them crashes or the time is over.
 ///
@@ -31,7 +26,7 @@ struct Fuzz {
         else {
             print("usage: fuzz [--seconds S] [--seed N] [--input FILE] [TARGET ...]")
             print("targets: " + FuzzTarget.all.map(\.name).joined(separator: " "))
-            exit(2)
+            OwnProcess.end(2)
         }
         for target in targets {
             if let file, let input = contents(file) {
@@ -44,7 +39,7 @@ struct Fuzz {
 
     private static func run(_ target: FuzzTarget, seed: UInt64, seconds: Int64) {
         let path = "fuzz-\(target.name).input"
-        let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_TRUNC, 0o644)
+        let descriptor = (try? Descriptor.open(path, [.readWrite, .create, .truncate])) ?? -1
         var fuzzing = FuzzRun(target, seed: seed)
         let clock = ContinuousClock()
         let end = clock.now + .seconds(seconds)
@@ -52,23 +47,19 @@ struct Fuzz {
         while clock.now < end {
             let began = clock.now
             fuzzing.step { input in
-                _ = ftruncate(descriptor, off_t(input.count))
-                _ = unsafe pwrite(descriptor, input, input.count, 0)
+                Descriptor.resize(descriptor, to: input.count)
+                Descriptor.writeOnce(input, to: descriptor, at: 0)
             }
             slowest = max(slowest, clock.now - began)
         }
-        _ = close(descriptor)
-        _ = unsafe unlink(path)
+        Descriptor.close(descriptor)
+        try? Files.removeFile(path)
         print(
             "\(target.name): \(fuzzing.count) inputs, \(fuzzing.outcomeCount) outcomes, "
                 + "the slowest took \(slowest.components.attoseconds / 1_000_000_000_000_000) ms")
     }
 
     private static func contents(_ path: String) -> [UInt8]? {
-        let descriptor = unsafe open(path, O_RDONLY)
-        guard descriptor >= 0 else { return nil }
-        var bytes = [UInt8](repeating: 0, count: 1 << 20)
-        let count = unsafe read(descriptor, &bytes, bytes.count)
-        return count >= 0 ? Array(bytes.prefix(count)) : nil
+        try? Descriptor.read(Descriptor.open(path), count: 1 << 20)
     }
 }

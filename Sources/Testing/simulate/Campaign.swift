@@ -1,10 +1,5 @@
 import Simulation
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import SystemCalls
 
 /// Runs many seeds on all cores, for a time or up to a number of seeds.
 ///
@@ -18,7 +13,7 @@ struct Campaign {
     var seconds: Int64
     var jobs: Int
 
-    static var coreCount: Int { max(1, Int(sysconf(Int32(_SC_NPROCESSORS_ONLN)))) }
+    static var coreCount: Int { OwnMachine.coreCount }
 
     /// Runs the seeds; returns true if none has failed.
     ///
@@ -72,7 +67,7 @@ struct Campaign {
     /// Prints a line at once, also if the output is a file.
     private func tell(_ line: String) {
         print(line)
-        fflush(nil)
+        OwnProcess.flushOutput()
     }
 
     /// Starts a job at a seed.
@@ -103,7 +98,7 @@ extension Campaign {
                 let digest = SimulationRun(kind, seed: seed).report().digest
                 print("\(kind) \(seed) \(String(digest, radix: 16))")
             }
-            fflush(nil)
+            OwnProcess.flushOutput()
         }
     }
 }

@@ -1,15 +1,10 @@
 import Simulation
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import SystemCalls
 
 /// One process of a campaign.
 ///
 /// It reports to the campaign in lines of text.
-@safe final class CampaignJob {
+final class CampaignJob {
     /// A report of a job.
     enum Word {
         case began(SimulationRun.Kind, seed: UInt64)
@@ -52,44 +47,48 @@ import Simulation
     ///
     /// It is also 0 if the process has reported failures and ended normally.
     private(set) var ending: Int32?
-    private var stream: UnsafeMutablePointer<FILE>?
+    private var pid: Int32 = 0
+    /// The pipe for the reports of the process; negative if the process does not run.
+    private var descriptor: CInt = -1
     private var unread: [UInt8] = []
-    /// The file descriptor for the reports of the process.
-    private var descriptor: CInt { unsafe stream.map { unsafe fileno($0) } ?? -1 }
 
     /// Starts this program with other arguments.
     init(_ number: Int, _ words: [String]) {
         self.number = number
-        let program = CommandLine.arguments[0].split(
-            separator: "'", omittingEmptySubsequences: false
-        ).joined(separator: "'\\''")
-        unsafe stream = popen("exec '\(program)' \(words.joined(separator: " "))", "r")
-        if unsafe stream == nil { ending = 127 }
+        do {
+            let pipe = try Descriptor.makePipe()
+            descriptor = pipe.read
+            defer { Descriptor.close(pipe.write) }
+            pid = try Processes.spawn(
+                CommandLine.arguments[0], words, [(pipe.write, Descriptor.standardOutput)],
+                sharesTerminal: true)
+        } catch {
+            end(127)
+        }
+    }
+
+    private func end(_ code: Int32) {
+        Descriptor.close(descriptor)
+        descriptor = -1
+        ending = code == 1 && hasFailures ? 0 : code
     }
 
     /// Waits until some jobs have reports or have ended, and returns these jobs.
     static func whoSpeak(of jobs: [CampaignJob]) -> [CampaignJob] {
-        let dead = jobs.filter { unsafe $0.stream == nil }
+        let dead = jobs.filter { $0.ending != nil }
         guard dead.isEmpty else { return dead }
-        var polled = jobs.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
-        guard unsafe poll(&polled, nfds_t(polled.count), -1) > 0 else { return [] }
-        return zip(jobs, polled).filter { $0.1.revents != 0 }.map(\.0)
+        let ready = Descriptor.wait(toRead: jobs.map(\.descriptor), seconds: .infinity)
+        return jobs.filter { ready.contains($0.descriptor) }
     }
 
     /// Reads the new reports of the job.
     func hear() -> [Word] {
-        guard let stream = unsafe stream else { return [] }
-        var buffer = [UInt8](repeating: 0, count: 65536)
-        let count = unsafe read(descriptor, &buffer, buffer.count)
-        guard count > 0 else {
-            let status = unsafe pclose(stream)
-            unsafe self.stream = nil
-            let signal = status & 0x7f
-            let code = signal != 0 ? 128 + signal : status >> 8
-            ending = code == 1 && hasFailures ? 0 : code
+        guard ending == nil else { return [] }
+        guard let bytes = try? Descriptor.read(descriptor), !bytes.isEmpty else {
+            end((try? Processes.collect(pid, waiting: true))?.ending.code ?? 127)
             return []
         }
-        unread += buffer[..<count]
+        unread += bytes
         guard let end = unread.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
         let lines = String(decoding: unread[..<end], as: UTF8.self)
         unread.removeSubrange(...end)
@@ -113,7 +112,7 @@ extension Campaign {
         var seed = first
         func say(_ word: CampaignJob.Word) {
             print(word.line)
-            fflush(nil)
+            OwnProcess.flushOutput()
         }
         while seedCount.map({ seed < first + $0 * step }) ?? (ContinuousClock.now < end) {
             for kind in kinds {

@@ -1,10 +1,5 @@
 import Simulation
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import SystemCalls
 
 /// Finds the first seed with a power loss at each crash point.
 ///
@@ -28,7 +23,7 @@ struct PowerLosses {
                 return simulation.powerLosses[point, default: 0] > 0
             }
             print("\(point): \(seed.map { "\($0)" } ?? "never")")
-            fflush(nil)
+            OwnProcess.flushOutput()
             if seed == nil { isWell = false }
         }
         return isWell

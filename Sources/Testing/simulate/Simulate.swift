@@ -1,11 +1,6 @@
 import Simulation
 import Storage
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import SystemCalls
 
 /// Runs simulations: one seed, traced or shortened, or many seeds on all cores.
 @main
@@ -39,7 +34,7 @@ struct Simulate {
         var program = Simulate()
         guard program.read(CommandLine.arguments.dropFirst()) else {
             print(usage)
-            exit(2)
+            OwnProcess.end(2)
         }
         if program.campaign.kinds.isEmpty {
             // The servers behave no differently with recipes, or if their disks are only imagined
@@ -47,7 +42,7 @@ struct Simulate {
             program.campaign.kinds =
                 serverKinds + (program.wantsDigests ? [] : [.recipes, .disasters, .files])
         }
-        exit(program.run())
+        OwnProcess.end(program.run())
     }
 
     /// Parses the arguments; returns false if they are invalid.

@@ -1,13 +1,6 @@
 import Configuration
 import NIOConcurrencyHelpers
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The lines of stdin, with line editing if stdin and stdout are a terminal.
 final class StandardInput: LineInput {
@@ -21,7 +14,8 @@ final class StandardInput: LineInput {
     private let hasBegun = NIOLockedValueBox(false)
 
     init() {
-        terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 ? TerminalInput() : nil
+        let ends = [Descriptor.standardInput, Descriptor.standardOutput]
+        terminal = ends.allSatisfy(Descriptor.isTerminal) ? TerminalInput() : nil
     }
 
     var isTerminal: Bool { terminal != nil }

@@ -1,13 +1,6 @@
 import NIOConcurrencyHelpers
 import NIOPosix
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Reads lines from a terminal, with editing, history and completion.
 ///
@@ -32,7 +25,7 @@ final class TerminalInput: LineInput {
     }
 
     func nextLine(prompt: String, history: [String], completing: Completer) async -> String? {
-        guard let raw = RawMode() else { return nil }
+        guard let raw = RawTerminal() else { return nil }
         defer { raw.leave() }
         state.withLockedValue {
             $0.line = LineBuffer()
@@ -104,59 +97,23 @@ final class TerminalInput: LineInput {
 
     private static func draw(_ state: State) {
         let prompt = state.line.search.map { "(reverse-i-search)`\($0)': " } ?? state.prompt
-        let room = max(columns() - prompt.count - 1, 10)
+        let room = max((RawTerminal.columns ?? 80) - prompt.count - 1, 10)
         let (text, column) = state.line.window(width: room)
         let right = prompt.count + column
         let move = right > 0 ? "\r\u{1b}[\(right)C" : "\r"
         show("\r\(prompt)\(text)\u{1b}[K\(move)")
     }
-
-    private static func columns() -> Int {
-        var size = winsize()
-        // `ioctl` only fills the structure, and keeps no pointer to it.
-        guard unsafe ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else {
-            return 80
-        }
-        return Int(size.ws_col)
-    }
 }
 
-private func show(_ text: String) { writeAll(Array(text.utf8), to: STDOUT_FILENO) }
+private func show(_ text: String) { try? Descriptor.write(Array(text.utf8), to: Descriptor.standardOutput) }
 
 /// Reads bytes from stdin on a thread that may block.
 ///
 /// Returns nil at the end of the input.
 func readInput() async -> [UInt8]? {
     try? await NIOThreadPool.singleton.runIfActive {
-        var bytes = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count = unsafe bytes.withUnsafeMutableBytes { buffer in
-                // `read` only writes into the buffer, and keeps no pointer to it.
-                unsafe read(STDIN_FILENO, buffer.baseAddress, buffer.count)
-            }
-            if count < 0, errno == EINTR { continue }
-            return count > 0 ? Array(bytes.prefix(count)) : nil
-        }
-    }
-}
-
-/// Switches off the terminal's own line editing until `leave` is called.
-private struct RawMode {
-    private let before: termios
-
-    init?() {
-        var settings = termios()
-        // Both calls only use the given structure, and keep no pointer to it.
-        guard unsafe tcgetattr(STDIN_FILENO, &settings) == 0 else { return nil }
-        before = settings
-        settings.c_lflag &= ~tcflag_t(ICANON | ECHO | ISIG | IEXTEN)
-        settings.c_iflag &= ~tcflag_t(IXON | ICRNL)
-        guard unsafe tcsetattr(STDIN_FILENO, TCSADRAIN, &settings) == 0 else { return nil }
-    }
-
-    func leave() {
-        var settings = before
-        _ = unsafe tcsetattr(STDIN_FILENO, TCSADRAIN, &settings)
+        let bytes = try Descriptor.read(Descriptor.standardInput, count: 4096)
+        return bytes.isEmpty ? nil : bytes
     }
 }
 

@@ -3,14 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import ServerCore
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Listens for HTTP connections and passes each request to a site.
 ///
@@ -51,7 +44,7 @@ final class HTTPListener: Sendable {
         return bind("::", port).flatMapError { [self] error in
             // If the port is in use, a second attempt does not help. If the machine has no IPv6,
             // IPv4 is enough.
-            if (error as? IOError)?.errnoCode == EADDRINUSE { return loop.makeFailedFuture(error) }
+            if (error as? IOError)?.errnoCode == SystemError.addressInUse.number { return loop.makeFailedFuture(error) }
             return bind("0.0.0.0", port)
         }
     }

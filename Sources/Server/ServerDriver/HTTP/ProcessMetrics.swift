@@ -1,12 +1,5 @@
 import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Metrics of the process, with the names that every Prometheus client uses.
 ///
@@ -19,13 +12,7 @@ enum ProcessMetrics {
             lines.append(
                 "# HELP \(name) \(name)\n# TYPE \(name) \(type)\n\(name)\(labels) \(value)\n")
         }
-        var usage = rusage()
-        #if canImport(Glibc)
-            _ = unsafe getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
-        #else
-            _ = unsafe getrusage(RUSAGE_SELF, &usage)
-        #endif
-        add("process_cpu_seconds_total", "counter", seconds(usage.ru_utime, usage.ru_stime))
+        add("process_cpu_seconds_total", "counter", seconds(OwnProcess.processorMicroseconds))
         for figure in ServerProcess.figures() {
             let isMax = figure.key.hasPrefix("max")
             add(isMax ? "process_max_fds" : "process_open_fds", "gauge", figure.value + ".0")
@@ -45,10 +32,7 @@ enum ProcessMetrics {
         return lines.joined()
     }
 
-    private static func seconds(_ user: timeval, _ system: timeval) -> String {
-        let microseconds =
-            (Int64(user.tv_sec) + Int64(system.tv_sec)) * 1_000_000 + Int64(user.tv_usec)
-            + Int64(system.tv_usec)
+    private static func seconds(_ microseconds: Int64) -> String {
         let fraction = String(1_000_000 + microseconds % 1_000_000).dropFirst()
         return "\(microseconds / 1_000_000).\(fraction)"
     }
@@ -63,7 +47,7 @@ enum ProcessMetrics {
     private static func memory(_ name: String) -> Int64? { field(name).map { $0 << 10 } }
 
     /// The memory limit of the container, else the memory of the machine.
-    private static var memoryMax: Int64 { MemoryLimit.bytes ?? ServerProcess.memorySize }
+    private static var memoryMax: Int64 { MemoryLimit.bytes ?? OwnMachine.memorySize }
 
     /// The memory that the process occupies, in bytes; nil if the system does not report it.
     static var residentSize: Int64? { memory("VmRSS:") }
@@ -76,6 +60,6 @@ enum ProcessMetrics {
             let machine = KernelFile.lines("/proc/stat").first(where: { $0.hasPrefix("btime ") }),
             let base = Double(machine.dropFirst(6)), let ticks = own.beginning
         else { return nil }
-        return base + Double(ticks) / Double(sysconf(Int32(_SC_CLK_TCK)))
+        return base + Double(ticks) / Double(OwnProcess.ticksPerSecond)
     }()
 }

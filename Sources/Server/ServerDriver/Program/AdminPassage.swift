@@ -6,14 +6,6 @@ package import ServerProbes
 import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Connects the input and output of this process to the admin port of a server on the same machine.
 ///
 /// If the port accepts only TLS, the passage uses the server's own keys. So a launcher on another machine
@@ -27,10 +19,9 @@ package enum AdminPassage {
             environment: ServerProcess.serverEnvironment())
         do {
             let channel = try connect(to: place, tls: context(try read.get().configuration))
-            channel.closeFuture.whenComplete { _ in _exit(0) }
-            var chunk = [UInt8](repeating: 0, count: 1 << 16)
-            while case let size = Platform.read(0, &chunk), size > 0 {
-                try channel.writeAndFlush(ByteBuffer(bytes: chunk[..<size])).wait()
+            channel.closeFuture.whenComplete { _ in OwnProcess.endAtOnce(0) }
+            while let bytes = try? Descriptor.read(Descriptor.standardInput), !bytes.isEmpty {
+                try channel.writeAndFlush(ByteBuffer(bytes: bytes)).wait()
             }
             return nil
         } catch {
@@ -72,7 +63,7 @@ package enum AdminPassage {
         typealias InboundIn = ByteBuffer
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            _ = Platform.writeAll(1, Array(buffer: unwrapInboundIn(data)))
+            try? Descriptor.write(Array(buffer: unwrapInboundIn(data)), to: Descriptor.standardOutput)
         }
 
         func errorCaught(context: ChannelHandlerContext, error: any Error) {

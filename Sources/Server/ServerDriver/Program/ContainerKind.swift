@@ -1,10 +1,4 @@
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The kind of container that a process runs in.
 package enum ContainerKind: Sendable {
@@ -14,11 +8,10 @@ package enum ContainerKind: Sendable {
     /// The container of this process, judged by the files and variables of container engines; nil if
     /// there is none.
     package static var current: ContainerKind? {
-        let engine = unsafe getenv("container").map { unsafe String(cString: $0) }
-        if engine == "podman" || exists("/run/.containerenv") { return .podman }
-        let isPod = unsafe getenv("KUBERNETES_SERVICE_HOST") != nil
-        return getpid() == 1 || engine != nil || isPod || exists("/.dockerenv") ? .other : nil
+        let engine = ProcessEnvironment["container"]
+        if engine == "podman" || Files.may([], "/run/.containerenv") { return .podman }
+        let isPod = ProcessEnvironment["KUBERNETES_SERVICE_HOST"] != nil
+        let isDocker = Files.may([], "/.dockerenv")
+        return OwnProcess.id == 1 || engine != nil || isPod || isDocker ? .other : nil
     }
-
-    private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 }

@@ -1,12 +1,5 @@
 package import ServerCore
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The options of a server's log: its lowest level and its format.
 package struct LogOptions: Equatable, Sendable {
@@ -32,15 +25,16 @@ package struct LogOptions: Equatable, Sendable {
     /// Unknown values count as unset.
     package static func ofEnvironment() -> LogOptions {
         LogOptions(
-            level: unsafe getenv("AVIARY_LOG_LEVEL").map { unsafe String(cString: $0) },
-            format: unsafe getenv("AVIARY_LOG_FORMAT").map { unsafe String(cString: $0) })
+            level: ProcessEnvironment["AVIARY_LOG_LEVEL"],
+            format: ProcessEnvironment["AVIARY_LOG_FORMAT"])
     }
 
     /// Opens the file in `AVIARY_LOG_FILE`, if that is set.
     private mutating func openCopy() {
-        guard let path = unsafe getenv("AVIARY_LOG_FILE") else { return }
-        let file = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode_t(0o644))
-        if file >= 0 { copy = LogOutput(file) }
+        guard let path = ProcessEnvironment["AVIARY_LOG_FILE"],
+            let file = try? Descriptor.open(path, [.write, .create, .append])
+        else { return }
+        copy = LogOutput(file)
     }
 
     /// Creates options from words such as `debug`, `WARN` and `json`.

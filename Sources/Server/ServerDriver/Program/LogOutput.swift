@@ -1,13 +1,6 @@
 import Dispatch
 import NIOConcurrencyHelpers
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// A place where the lines of a log go: a file, a pipe, a socket or a terminal.
 ///
@@ -17,7 +10,7 @@ import NIOConcurrencyHelpers
 /// If a tool renames or deletes the file, the next line goes to a new file of the former name.
 final class LogOutput: Sendable, Equatable {
     /// Standard output.
-    static let standard = LogOutput(STDOUT_FILENO)
+    static let standard = LogOutput(Descriptor.standardOutput)
     /// The most bytes that a writable pipe takes without waiting, on every system.
     private static let pieceSize = 512
 
@@ -41,12 +34,10 @@ final class LogOutput: Sendable, Equatable {
     init(_ descriptor: CInt, backlogSizeMax: Int = 4 << 20) {
         self.descriptor = descriptor
         self.backlogSizeMax = backlogSizeMax
-        var name = [CChar](repeating: 0, count: 4096)
-        let count = unsafe readlink("/proc/self/fd/\(descriptor)", &name, 4096)
-        let path = String(
-            decoding: name.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        let own = FileIdentity(descriptor)
-        self.path = own != nil && own == FileIdentity(path) ? path : nil
+        self.path = Files.target(ofLink: "/proc/self/fd/\(descriptor)").flatMap { path in
+            let own = FileStatus(descriptor: descriptor)
+            return own?.kind == .file && own?.isSameFile(as: FileStatus(path)) == true ? path : nil
+        }
     }
 
     static func == (left: LogOutput, right: LogOutput) -> Bool { left === right }
@@ -99,12 +90,10 @@ final class LogOutput: Sendable, Equatable {
         let size = path == nil ? LogOutput.pieceSize : bytes.count
         var rest = bytes
         while !rest.isEmpty {
-            var polled = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-            let count = unsafe poll(&polled, 1, waits ? -1 : 0)
-            if count < 0, errno == EINTR { continue }
-            guard count != 0 else { return rest }
-            guard ServerLog.write(rest.prefix(size), to: descriptor) else { return [] }
-            rest = rest.dropFirst(size)
+            guard Descriptor.hasRoom(descriptor, waiting: waits) else { return rest }
+            guard let count = try? Descriptor.writeSome(rest.prefix(size), to: descriptor), count > 0
+            else { return [] }
+            rest = rest.dropFirst(count)
         }
         return []
     }
@@ -113,44 +102,17 @@ final class LogOutput: Sendable, Equatable {
     ///
     /// If that fails, the lines go to the former file.
     private func followName() {
-        guard let path, let own = FileIdentity(descriptor), own != FileIdentity(path) else {
-            return
-        }
-        var facts = stat()
-        _ = unsafe fstat(descriptor, &facts)
-        let flags = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK
-        let new = unsafe open(path, flags, facts.st_mode & 0o666)
-        guard new >= 0 else { return }
-        defer { close(new) }
-        guard FileIdentity(new) != nil else { return }
+        guard let path, let own = FileStatus(descriptor: descriptor), own.kind == .file,
+            !own.isSameFile(as: FileStatus(path)),
+            let new = try? Descriptor.open(
+                path, [.write, .create, .append, .noFollow, .nonBlocking], mode: own.mode & 0o666)
+        else { return }
+        defer { Descriptor.close(new) }
+        guard FileStatus(descriptor: new)?.kind == .file else { return }
         // The report of a crash belongs into the same file.
-        if FileIdentity(STDERR_FILENO) == own { _ = dup2(new, STDERR_FILENO) }
-        let inheritance = fcntl(descriptor, F_GETFD)
-        _ = dup2(new, descriptor)
-        _ = fcntl(descriptor, F_SETFD, inheritance)
-    }
-}
-
-/// What tells one regular file from all others; nil for anything else.
-private struct FileIdentity: Equatable {
-    private let device: dev_t
-    private let number: ino_t
-
-    init?(_ descriptor: CInt) {
-        var facts = stat()
-        guard unsafe fstat(descriptor, &facts) == 0 else { return nil }
-        self.init(facts: facts)
-    }
-
-    init?(_ path: String) {
-        var facts = stat()
-        guard unsafe stat(path, &facts) == 0 else { return nil }
-        self.init(facts: facts)
-    }
-
-    private init?(facts: stat) {
-        guard facts.st_mode & mode_t(S_IFMT) == mode_t(S_IFREG) else { return nil }
-        device = facts.st_dev
-        number = facts.st_ino
+        if own.isSameFile(as: FileStatus(descriptor: Descriptor.standardError)) {
+            try? Descriptor.copy(new, to: Descriptor.standardError)
+        }
+        Descriptor.redirect(descriptor, to: new)
     }
 }

@@ -6,14 +6,6 @@ import ServerProbes
 import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 // The client ports: one without TLS, one with TLS, or one for both.
 
 extension RunningServer {
@@ -46,7 +38,7 @@ extension RunningServer {
             case .held(let claim): claims.append(claim)
             case .unknown: continue
             case .taken:
-                let reason = Platform.text(of: EADDRINUSE)
+                let reason = SystemError.addressInUse.description
                 serverLog.write(.error, ClientPort.complaint(port, reason, key: key))
                 return false
             }

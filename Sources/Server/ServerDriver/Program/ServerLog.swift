@@ -2,14 +2,6 @@ import AviaryRecords
 package import ServerCore
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The log of a server.
 ///
 /// Each line has the time, the level, the server and the message, as plain text or JSON.
@@ -62,17 +54,6 @@ package struct ServerLog: Sendable {
             + ServerLog.quoted(name) + ",\"message\":" + ServerLog.quoted(message) + "}\n"
     }
 
-    /// Writes all bytes, however long that takes; returns false after an error.
-    static func write(_ all: ArraySlice<UInt8>, to descriptor: CInt) -> Bool {
-        var bytes = all
-        while !bytes.isEmpty {
-            let count = unsafe bytes.withUnsafeBytes { unsafe Platform.write($0, descriptor) }
-            guard count > 0 else { return false }
-            bytes = bytes.dropFirst(count)
-        }
-        return true
-    }
-
     private static func label(_ level: LogLevel) -> String {
         switch level {
         case .debug: "DEBUG"
@@ -106,18 +87,4 @@ package struct ServerLog: Sendable {
 extension String {
     /// The text without spaces at the end.
     fileprivate var trimmingSuffix: Substring { self.prefix { $0 != " " } }
-}
-
-private enum Platform {
-    @unsafe static func write(
-        _ bytes: UnsafeRawBufferPointer, _ descriptor: CInt
-    ) -> Int {
-        #if canImport(Darwin)
-            unsafe Darwin.write(descriptor, bytes.baseAddress, bytes.count)
-        #elseif canImport(Glibc)
-            unsafe Glibc.write(descriptor, bytes.baseAddress, bytes.count)
-        #else
-            unsafe Musl.write(descriptor, bytes.baseAddress, bytes.count)
-        #endif
-    }
 }

@@ -6,14 +6,7 @@ import NIOPosix
 import Quorum
 import ServerCore
 package import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Runs one server in the foreground, from its zoo.cfg to its end.
 ///
@@ -122,7 +115,7 @@ package enum ServerProgram {
         let serverLog = ServerLog(name: name, log)
         let json = serverLog.line(level, line, wallMilliseconds: now)
         let text = log.isJSON ? json : line + "\n"
-        _ = ServerLog.write(Array(text.utf8)[...], to: STDERR_FILENO)
+        try? Descriptor.write(Array(text.utf8), to: Descriptor.standardError)
         log.copy?.write(text) { serverLog.notice(ofLost: $0) }
     }
 }

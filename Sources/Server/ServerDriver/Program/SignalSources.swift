@@ -1,13 +1,6 @@
 package import Dispatch
 internal import Synchronization
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Signals that a program handles itself, on another thread.
 package enum SignalSources {
@@ -25,7 +18,7 @@ package enum SignalSources {
         let registered = DispatchSemaphore(value: 0)
         let sources = numbers.map { number in
             // Later this would remove Dispatch's own handler, which serves all sources of the signal.
-            if taken.withLock({ $0.insert(number).inserted }) { signal(number, SIG_IGN) }
+            if taken.withLock({ $0.insert(number).inserted }) { Signal(number).ignore() }
             // The threads of the global queues can all be busy, one for each processor. Then a signal
             // would wait there for up to a second.
             let queue = DispatchQueue(label: "signal \(number)")

@@ -1,12 +1,5 @@
 import Dispatch
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Turns SIGTERM and SIGINT into a clean stop.
 final class StopSignals {
@@ -14,7 +7,7 @@ final class StopSignals {
 
     /// Calls `stop` at the first of these signals, on another thread.
     init(_ stop: @escaping @Sendable () -> Void) {
-        self.sources = SignalSources.start([SIGTERM, SIGINT]) { _ in stop() }
+        self.sources = SignalSources.start([Signal.terminate, .interrupt].map(\.number)) { _ in stop() }
     }
 
     /// Stops handling the signals.

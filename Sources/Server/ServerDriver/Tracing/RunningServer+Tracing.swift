@@ -2,14 +2,7 @@ import Configuration
 import NIOCore
 import ServerCore
 import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 // What the server tells about slow requests and its disks.
 
@@ -56,7 +49,7 @@ struct DiskSpaces: Sendable {
     /// Returns the free space of each disk that can be examined.
     func measure() -> [DiskSpace] {
         let (data, log) = (directories.snapshots, directories.logs)
-        let isShared = DiskSpaces.device(data) == DiskSpaces.device(log)
+        let isShared = FileStatus(data)?.device == FileStatus(log)?.device
         var disks = [space("dataDir", data, true)]
         if !isShared { disks.append(space("dataLogDir", log, false)) }
         return disks.compactMap(\.self)
@@ -66,11 +59,5 @@ struct DiskSpaces: Sendable {
         (try? fileSystem.freeSpace(at: path)).map {
             DiskSpace(name: name, path: path, freeBytes: $0, hasSnapshots: hasSnapshots)
         }
-    }
-
-    /// Returns the number of the disk of a path; nil if it cannot be examined.
-    private static func device(_ path: String) -> dev_t? {
-        var facts = stat()
-        return unsafe stat(path, &facts) == 0 ? facts.st_dev : nil
     }
 }

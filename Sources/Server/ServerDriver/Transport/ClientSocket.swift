@@ -1,12 +1,5 @@
 import NIOCore
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Sends replies over a plain connection without a buffer, as long as the system accepts them at
 /// once.
@@ -39,19 +32,7 @@ final class ClientSocket {
     func send(_ bytes: RawSpan) -> Int {
         // A channel is inactive before anything else can run after its socket was closed.
         guard queued == 0, channel.isActive else { return bytes.byteCount }
-        let sent = unsafe bytes.withUnsafeBytes { bytes in
-            #if canImport(Darwin)
-                // NIO has turned signals off for the socket.
-                return unsafe Darwin.send(descriptor, bytes.baseAddress, bytes.count, 0)
-            #elseif canImport(Glibc)
-                return unsafe Glibc.send(
-                    descriptor, bytes.baseAddress, bytes.count, CInt(MSG_NOSIGNAL))
-            #else
-                return unsafe Musl.send(
-                    descriptor, bytes.baseAddress, bytes.count, CInt(MSG_NOSIGNAL))
-            #endif
-        }
-        return bytes.byteCount - max(0, sent)
+        return bytes.byteCount - StreamSocket.offer(bytes, to: descriptor)
     }
 
     /// Records that the channel has got bytes to send, until `written` completes.

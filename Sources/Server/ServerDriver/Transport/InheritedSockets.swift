@@ -1,10 +1,4 @@
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Sockets that the launcher bound before it started this server.
 ///
@@ -24,17 +18,16 @@ final class InheritedSockets {
     ///
     /// Child processes of this server do not inherit them.
     init() {
-        guard let text = unsafe getenv("AVIARY_LISTEN_FDS") else { return }
-        let announced = unsafe String(cString: text)
+        guard let announced = ProcessEnvironment["AVIARY_LISTEN_FDS"] else { return }
         for part in announced.split(separator: ",") {
             let sides = part.split(separator: "=")
             guard sides.count == 2, let purpose = Purpose(rawValue: String(sides[0])),
-                let descriptor = CInt(sides[1]), fcntl(descriptor, F_GETFD) >= 0
+                let descriptor = CInt(sides[1]), Descriptor.isOpen(descriptor)
             else { continue }
-            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+            Descriptor.setInherited(false, descriptor)
             descriptors[purpose] = descriptor
         }
-        _ = unsafe unsetenv("AVIARY_LISTEN_FDS")
+        ProcessEnvironment["AVIARY_LISTEN_FDS"] = nil
     }
 
     /// Whether the launcher has bound a socket for this purpose.
@@ -48,10 +41,7 @@ final class InheritedSockets {
         guard let descriptor = descriptors[purpose] else { return nil }
         open(descriptor)
         guard purpose == .quorum else { return descriptors.removeValue(forKey: purpose) }
-        let copy = dup(descriptor)
-        guard copy >= 0 else { return nil }
-        _ = fcntl(copy, F_SETFD, FD_CLOEXEC)
-        return copy
+        return try? Descriptor.copy(descriptor)
     }
 
     /// Keeps the socket, but refuses connections.
@@ -62,7 +52,7 @@ final class InheritedSockets {
         guard let descriptor = descriptors[purpose] else { return }
         // Linux keeps the socket bound. On systems where this call fails, new connections wait
         // until the server listens again.
-        _ = shutdown(descriptor, CInt(SHUT_RD))
+        StreamSocket.stopReceiving(descriptor)
         allowReuse(of: descriptor, false)
     }
 
@@ -72,10 +62,10 @@ final class InheritedSockets {
     /// program can bind the port of a reusable socket until it listens, so that time must be short.
     private func open(_ descriptor: CInt) {
         #if !canImport(Darwin)
-            if listen(descriptor, InheritedSockets.backlog) != 0 {
+            do { try StreamSocket.listen(descriptor, backlog: InheritedSockets.backlog) } catch {
                 allowReuse(of: descriptor, true)
                 // If this fails, the driver notices it: it lets the socket listen again.
-                _ = listen(descriptor, InheritedSockets.backlog)
+                try? StreamSocket.listen(descriptor, backlog: InheritedSockets.backlog)
             }
         #endif
         // Connections inherit this. Without it, nothing could bind the port while they are closing.
@@ -87,14 +77,12 @@ final class InheritedSockets {
     /// Two reusable sockets can have the same port until one of them listens.
     private func allowReuse(of descriptor: CInt, _ isAllowed: Bool) {
         #if !canImport(Darwin)
-            var value: CInt = isAllowed ? 1 : 0
-            unsafe setsockopt(
-                descriptor, SOL_SOCKET, SO_REUSEADDR, &value, socklen_t(MemoryLayout<CInt>.size))
+            StreamSocket.set(.reuseAddress, isAllowed, on: descriptor)
         #endif
     }
 
     /// Closes a socket, because the server does not use its port any more.
     func release(_ purpose: Purpose) {
-        if let descriptor = descriptors.removeValue(forKey: purpose) { close(descriptor) }
+        if let descriptor = descriptors.removeValue(forKey: purpose) { Descriptor.close(descriptor) }
     }
 }

@@ -1,13 +1,6 @@
 import NIOCore
 import NIOPosix
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Keeps the last file descriptors of the process for its data and for other servers.
 ///
@@ -43,7 +36,7 @@ extension OpenFiles {
         let descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
             of: NIOBSDSocket.Handle.self
         ) { $0 }
-        self.init(limit: ServerProcess.openFilesMax, descriptor: Int(descriptor ?? 0))
+        self.init(limit: OwnProcess.openFilesMax, descriptor: Int(descriptor ?? 0))
     }
 }
 
@@ -68,7 +61,7 @@ private final class AcceptPause: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard let code = (error as? IOError)?.errnoCode,
-            [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(code)
+            SystemError(code).isShortage
         else { return context.fireErrorCaught(error) }
         let channel = context.channel
         _ = channel.setOption(.autoRead, value: false)

@@ -1,17 +1,10 @@
 import NIOCore
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 extension Error {
     /// The reason of a socket error in the words of the system, without function names.
     var inWords: String {
         guard let failure = self as? IOError else { return "\(self)" }
-        return unsafe String(cString: strerror(failure.errnoCode))
+        return SystemError(failure.errnoCode).description
     }
 }
