@@ -1,4 +1,4 @@
-// JSON for `--json`. Fields keep their order, so that the output is stable.
+// JSON for `--json`, the log, the admin port and the console. Fields keep their order, so that the output is stable.
 
 /// A JSON value.
 package enum JSONValue: Equatable, Sendable {
@@ -7,6 +7,8 @@ package enum JSONValue: Equatable, Sendable {
     case integer(Int)
     /// A number that is printed with two digits after the point.
     case decimal(Double)
+    /// A number that is already formatted.
+    case formatted(String)
     case string(String)
     case list([JSONValue])
     case object([Field])
@@ -30,19 +32,36 @@ package enum JSONValue: Equatable, Sendable {
     /// Creates a number, or null for nil.
     package init(_ number: Double?) { self = number.map(JSONValue.decimal) ?? .null }
 
+    /// Creates a whole number from any integer type.
+    package static func number(_ value: some BinaryInteger) -> JSONValue {
+        .integer(Int(truncatingIfNeeded: value))
+    }
+
+    /// A way to write JSON.
+    package enum Style: Sendable {
+        /// On one line, without spaces.
+        case compact
+        /// Like `compact`, and all control characters but the newline are written as numbers.
+        case log
+        /// As Apache ZooKeeper's AdminServer: `"key" : value` on indented lines, and lists on one.
+        case apache
+    }
+
     /// The value as JSON on one line.
-    package var text: String {
+    package var text: String { text(.compact) }
+
+    package func text(_ style: Style) -> String {
+        var text = ""
+        write(to: &text, style, indent: "")
+        return text
+    }
+
+    /// The value without quotes, as `mntr` prints it.
+    package var plainText: String {
         switch self {
-        case .null: "null"
-        case .bool(let value): value ? "true" : "false"
-        case .integer(let value): String(value)
-        case .decimal(let value): JSONValue.twoDigits(value)
-        case .string(let value): JSONValue.quoted(value)
-        case .list(let values): "[" + values.map(\.text).joined(separator: ",") + "]"
-        case .object(let fields):
-            "{"
-                + fields.map { JSONValue.quoted($0.name) + ":" + $0.value.text }
-                .joined(separator: ",") + "}"
+        case .string(let text): text
+        case .decimal(let number): "\(number)"
+        default: text(.apache)
         }
     }
 
@@ -60,19 +79,52 @@ package enum JSONValue: Equatable, Sendable {
             + (fraction.count < 2 ? "0" : "") + fraction
     }
 
-    private static func quoted(_ text: String) -> String {
-        var escaped = "\""
-        for scalar in text.unicodeScalars {
+    private func write(to text: inout String, _ style: Style, indent: String) {
+        let isWide = style == .apache
+        switch self {
+        case .null: text += "null"
+        case .bool(let value): text += value ? "true" : "false"
+        case .integer(let value): text += String(value)
+        case .decimal(let value): text += JSONValue.twoDigits(value)
+        case .formatted(let number): text += number
+        case .string(let value): JSONValue.write(quoted: value, to: &text, style)
+        case .list(let values):
+            text += "["
+            for (index, value) in values.enumerated() {
+                if index > 0 { text += "," }
+                if isWide { text += " " }
+                value.write(to: &text, style, indent: indent)
+            }
+            text += isWide ? " ]" : "]"
+        case .object(let fields):
+            let inner = isWide ? indent + "  " : ""
+            text += "{"
+            for (index, field) in fields.enumerated() {
+                if index > 0 { text += "," }
+                if isWide { text += "\n" + inner }
+                JSONValue.write(quoted: field.name, to: &text, style)
+                text += isWide ? " : " : ":"
+                field.value.write(to: &text, style, indent: inner)
+            }
+            if isWide { text += fields.isEmpty ? " " : "\n" + indent }
+            text += "}"
+        }
+    }
+
+    private static func write(quoted value: String, to text: inout String, _ style: Style) {
+        text += "\""
+        for scalar in value.unicodeScalars {
             switch scalar {
-            case "\"", "\\": escaped += "\\" + String(scalar)
-            case "\n": escaped += "\\n"
-            case "\t": escaped += "\\t"
-            case "\u{0}"..<" ":
-                let digits = String(scalar.value, radix: 16)
-                escaped += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            default: escaped.unicodeScalars.append(scalar)
+            case "\"", "\\": text += "\\" + String(scalar)
+            case "\n": text += "\\n"
+            case "\t" where style != .log: text += "\\t"
+            case "\r" where style == .apache: text += "\\r"
+            case _ where scalar < " " || (scalar == "\u{7f}" && style == .log):
+                let digits = String(scalar.value, radix: 16, uppercase: style == .apache)
+                text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
+            default: text.unicodeScalars.append(scalar)
             }
         }
-        return escaped + "\""
+        text += "\""
     }
 }

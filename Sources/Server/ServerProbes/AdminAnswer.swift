@@ -42,7 +42,7 @@ package struct AdminAnswer {
     ) -> [JSONValue?] {
         let header = authentication.map { "Authorization: digest \($0)\r\n" } ?? ""
         return FourLetterClient.ask(places.map { question(command, $0, header: header) }).map {
-            $0.flatMap { JSONValue(parsing: String($0.drop { $0 != "{" })) }
+            $0.flatMap { JSONValue(answer: $0) }
         }
     }
 
@@ -82,50 +82,22 @@ package struct AdminAnswer {
 struct AdminFields {
     private var values: [String: String] = [:]
 
-    init(_ answer: String) {
-        var rest = answer.drop { $0 != "{" }
-        var name: String?
-        while let character = rest.first {
-            switch character {
-            case "\"":
-                let text = AdminFields.text(&rest)
-                if let known = name {
-                    values[known] = text
-                    name = nil
-                } else {
-                    name = text
-                }
-            case ":", " ", "\n", "\r\n", "\t": rest.removeFirst()
-            case "{", "}", "[", "]", ",":
-                name = nil
-                rest.removeFirst()
-            default:
-                let word = rest.prefix { !",}] \n\r\n".contains($0) }
-                rest = rest.dropFirst(max(1, word.count))
-                if let known = name { values[known] = String(word) }
-                name = nil
-            }
-        }
-    }
+    init(_ answer: String) { add(JSONValue(answer: answer) ?? .null) }
 
     subscript(_ name: String) -> String? { values[name] }
 
-    /// Removes a string from the beginning of `rest`, and returns its content.
-    private static func text(_ rest: inout Substring) -> String {
-        var text = ""
-        rest.removeFirst()
-        while let character = rest.popFirst(), character != "\"" {
-            guard character == "\\" else {
-                text.append(character)
-                continue
-            }
-            switch rest.popFirst() {
-            case "n"?: text.append("\n")
-            case "t"?: text.append("\t")
-            case let escaped?: text.append(escaped)
-            case nil: break
+    private mutating func add(_ container: JSONValue) {
+        for element in container.elements { add(element) }
+        for field in container.fields {
+            switch field.value {
+            case .list, .object: add(field.value)
+            default: values[field.name] = field.value.plainText
             }
         }
-        return text
     }
+}
+
+extension JSONValue {
+    /// Reads the object that follows the header of an HTTP answer.
+    fileprivate init?(answer: String) { self.init(parsing: String(answer.drop { $0 != "{" })) }
 }

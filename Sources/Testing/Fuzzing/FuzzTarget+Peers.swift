@@ -73,7 +73,7 @@ extension FuzzTarget {
     static let commandBody = FuzzTarget(
         name: "command-body", seeds: [Array("{\"percentage\": 25, \"a\": \"b\"}".utf8)]
     ) { input in
-        JSONMembers.read(String(decoding: input, as: UTF8.self))?.count ?? -1
+        AdminCommand.parameters(ofBody: String(decoding: input, as: UTF8.self))?.count ?? -1
     }
 }
 

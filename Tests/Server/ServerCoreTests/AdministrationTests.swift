@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Formats
 import Storage
 import Testing
 import Tree
@@ -8,13 +9,13 @@ import Tree
 
 struct AdministrationTests {
     @Test func `JSON has the format of Apache ZooKeeper`() {
-        let value = AdminValue.object([
+        let value = JSONValue.object([
             .init("a", .integer(-1)), .init("b", .list([])), .init("c", .object([])),
             .init("d", .list([.object([.init("x", .bool(true))]), .null])),
-            .init("e\"", .text("\u{1}\n\\é")), .init("f", .decimal("0.5")),
+            .init("e\"", .string("\u{1}\n\\é")), .init("f", .formatted("0.5")),
         ])
         #expect(
-            value.json == """
+            value.text(.apache) == """
                 {
                   "a" : -1,
                   "b" : [ ],

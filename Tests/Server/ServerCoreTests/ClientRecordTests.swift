@@ -2,6 +2,7 @@
 
 import AviaryJute
 import AviaryRecords
+import Formats
 import Storage
 import Testing
 
@@ -75,10 +76,10 @@ struct ClientRecordTests {
             case .integer(let next)? = fields["next_client_record"]
         else { return nil }
         let records = lines.compactMap { line -> ClientRecord? in
-            guard case .text(let text) = line else { return nil }
+            guard case .string(let text) = line else { return nil }
             return ClientRecord(line: Array(text.utf8)[...])
         }
-        return (records, next)
+        return (records, Int64(next))
     }
 
     @Test func `an administrator gets each record once`() throws {

@@ -1,3 +1,4 @@
+import Formats
 import Testing
 
 @testable import ServerCore
@@ -22,8 +23,8 @@ struct ShedConnectionsTests {
         let answer = shed(server, "\(percentage)")
         #expect(
             answer.fields == [
-                AdminValue.Field("connections_shed", .integer(Int64(count))),
-                AdminValue.Field("percentage_requested", .integer(Int64(percentage))),
+                JSONValue.Field("connections_shed", .integer(count)),
+                JSONValue.Field("percentage_requested", .integer(percentage)),
             ])
         #expect(clients.count { $0.isClosed } == count && !monitor.isClosed)
         for client in clients where client.isClosed {
@@ -57,11 +58,11 @@ struct ShedConnectionsTests {
             ("{\"percentage\": 25}", ["percentage": "25"]),
             (" {\n\"percentage\" : \"25\" , \"x\":-1}\n", ["percentage": "25", "x": "-1"]),
             ("{}", [:]), ("", nil), ("25", nil), ("{\"a\": }", nil), ("{\"a\": 1,}", nil),
-            ("{\"a\": 1", nil), ("{\"a\": 1} x", nil), ("{\"a\\\"\": 1}", nil),
+            ("{\"a\": 1", nil), ("{\"a\": 1} x", nil), ("{\"a\\\"\": 1}", ["a\"": "1"]),
             ("{\"a\": {}}", nil),
             ("{\"a", nil), ("{\"é\": \"ü\"}", ["é": "ü"]),
         ] as [(String, [String: String]?)])
     func `a body is an object of numbers and texts`(_ text: String, _ members: [String: String]?) {
-        #expect(JSONMembers.read(text) == members)
+        #expect(AdminCommand.parameters(ofBody: text) == members)
     }
 }

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Formats
 import Testing
 
 @testable import ServerCore
@@ -164,7 +165,7 @@ struct UsageTests {
                 .top, parameters, isAdministrator: isAdministrator, server.moment)
         }
         let wanted = ["sessions": "\(client.session),0x1,junk"]
-        let clients = AdminValue.object([.init("\(client.session)", .text("10.0.0.5"))])
+        let clients = JSONValue.object([.init("\(client.session)", .string("10.0.0.5"))])
         #expect(answer(wanted, isAdministrator: true).fields.last == .init("clients", clients))
         #expect(!answer(wanted, isAdministrator: false).fields.contains { $0.name == "clients" })
         #expect(answer(["by": "colour"], isAdministrator: true).status == 400)

@@ -1,5 +1,6 @@
 import AviaryJute
 package import AviaryRecords
+import Formats
 import Tree
 
 // The command `top`: who uses this server.
@@ -51,31 +52,31 @@ extension Replica {
         }
         let report = usage(by: view, for: identities, isAdministrator: isAdministrator, now)
         var fields = [
-            AdminValue.Field("by", .text(name)),
-            AdminValue.Field("rows", .list(report.rows.map(\.value))),
-            AdminValue.Field("total", .object(report.total.fields)),
+            JSONValue.Field("by", .string(name)),
+            JSONValue.Field("rows", .list(report.rows.map(\.value))),
+            JSONValue.Field("total", .object(report.total.fields)),
         ]
         if !isAdministrator {
             fields.append(
-                AdminValue.Field(
+                JSONValue.Field(
                     "addresses",
-                    .text(
+                    .string(
                         "hidden: send an Authorization header, as for the command snapshot, to see "
                             + "them")))
         } else if let sessions = parameters["sessions"] {
-            fields.append(AdminValue.Field("clients", .object(addresses(of: sessions, view))))
+            fields.append(JSONValue.Field("clients", .object(addresses(of: sessions, view))))
         }
         return AdminAnswer(fields)
     }
 
     /// Returns the addresses of the sessions that are connected here, as they are in a table.
-    private func addresses(of sessions: String, _ view: UsageView) -> [AdminValue.Field] {
+    private func addresses(of sessions: String, _ view: UsageView) -> [JSONValue.Field] {
         sessions.split(separator: ",").compactMap { name in
             guard name.hasPrefix("0x"), let id = UInt64(name.dropFirst(2), radix: 16),
                 let connection = clients[SessionID(Int64(bitPattern: id))]
             else { return nil }
             let subject = view == .connection ? connection.usageSubject : connection.usageClient
-            return AdminValue.Field(String(name), AdminValue(subject.address))
+            return JSONValue.Field(String(name), JSONValue(subject.address))
         }
     }
 
@@ -124,14 +125,14 @@ extension UsageSubject {
 }
 
 extension UsageReport.Row {
-    fileprivate var value: AdminValue {
+    fileprivate var value: JSONValue {
         .object(
             [
-                AdminValue.Field("key", AdminValue(key)),
-                AdminValue.Field("partner", AdminValue(partner)),
-                AdminValue.Field("share", .decimal(share.rounded3)),
-                AdminValue.Field("share_of", .text("\(shareOf)")),
-                AdminValue.Field("load", .decimal("\((load * 1e6).rounded() / 1e6)")),
+                JSONValue.Field("key", JSONValue(key)),
+                JSONValue.Field("partner", JSONValue(partner)),
+                JSONValue.Field("share", .formatted(share.rounded3)),
+                JSONValue.Field("share_of", .string("\(shareOf)")),
+                JSONValue.Field("load", .formatted("\((load * 1e6).rounded() / 1e6)")),
             ] + usage.fields)
     }
 }
@@ -151,8 +152,8 @@ extension UsageFigure {
 }
 
 extension Usage {
-    fileprivate var fields: [AdminValue.Field] {
-        UsageFigure.allCases.map { AdminValue.Field($0.field, .decimal(self[$0].rounded3)) }
+    fileprivate var fields: [JSONValue.Field] {
+        UsageFigure.allCases.map { JSONValue.Field($0.field, .formatted(self[$0].rounded3)) }
     }
 }
 

@@ -1,5 +1,7 @@
 // The commands of the AdminServer, with the names and aliases of Apache ZooKeeper. Only `top` is ours.
 
+import Formats
+
 /// A command of the AdminServer.
 package enum AdminCommand: String, CaseIterable, Sendable {
     case configuration
@@ -115,11 +117,11 @@ package struct AdminAnswer: Equatable, Sendable {
     /// The HTTP status code.
     package var status = 200
     /// The data, in order.
-    package var fields: [AdminValue.Field]
+    package var fields: [JSONValue.Field]
     /// The error message; nil if the command has succeeded.
     package var error: String?
 
-    init(_ fields: [AdminValue.Field] = []) { self.fields = fields }
+    init(_ fields: [JSONValue.Field] = []) { self.fields = fields }
 
     /// Creates the answer to a failed command.
     ///
@@ -132,11 +134,21 @@ package struct AdminAnswer: Equatable, Sendable {
 
     /// Returns the answer as JSON: the data, the command and the error.
     package func json(command: String) -> String {
-        AdminValue.object(
+        JSONValue.object(
             fields + [
-                AdminValue.Field("command", .text(command)),
-                AdminValue.Field("error", AdminValue(error)),
+                JSONValue.Field("command", .string(command)),
+                JSONValue.Field("error", JSONValue(error)),
             ]
-        ).json
+        ).text(.apache)
+    }
+}
+
+extension AdminCommand {
+    /// Reads a body such as `{"percentage": 25}`; nil unless it is an object of integers and strings.
+    package static func parameters(ofBody text: String) -> [String: String]? {
+        guard case .object(let fields)? = JSONValue(parsing: text),
+            fields.allSatisfy({ $0.value.integer != nil || $0.value.string != nil })
+        else { return nil }
+        return Dictionary(fields.map { ($0.name, $0.value.plainText) }, uniquingKeysWith: { $1 })
     }
 }

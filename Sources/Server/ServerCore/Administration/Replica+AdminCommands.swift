@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Formats
 import Quorum
 import Storage
 import Tree
@@ -68,8 +69,8 @@ extension Replica {
         log(.info, "Disconnected \(count) of \(all.count) clients for an administrator")
         settle()
         return AdminAnswer([
-            AdminValue.Field("connections_shed", .number(count)),
-            AdminValue.Field("percentage_requested", .number(percentage)),
+            JSONValue.Field("connections_shed", .number(count)),
+            JSONValue.Field("percentage_requested", .number(percentage)),
         ])
     }
 
@@ -81,6 +82,6 @@ extension Replica {
             return AdminAnswer(error: "setTraceMask requires long traceMask argument, got \(text)")
         }
         statistics.traceMask = mask
-        return AdminAnswer([AdminValue.Field("tracemask", .integer(mask))])
+        return AdminAnswer([JSONValue.Field("tracemask", .number(mask))])
     }
 }

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Formats
 import Quorum
 import Storage
 import Tree
@@ -128,7 +129,7 @@ extension Replica {
             throw error
         }
         settle()
-        return AdminAnswer([AdminValue.Field("last_zxid", .integer(zxid.rawValue))])
+        return AdminAnswer([JSONValue.Field("last_zxid", .number(zxid.rawValue))])
     }
 
     private func replaceDatabase(_ image: RawSpan, _ zxid: Zxid) throws(StorageError) {

@@ -1,60 +1,61 @@
 import AviaryRecords
+import Formats
 import Quorum
 import Tree
 
 // The fields in the answers of the AdminServer. They are the same as in Apache ZooKeeper.
 
 extension ServerReport {
-    func fields(_ command: AdminCommand) -> [AdminValue.Field] {
-        func one(_ name: String, _ value: AdminValue) -> [AdminValue.Field] {
-            [AdminValue.Field(name, value)]
+    func fields(_ command: AdminCommand) -> [JSONValue.Field] {
+        func one(_ name: String, _ value: JSONValue) -> [JSONValue.Field] {
+            [JSONValue.Field(name, value)]
         }
         switch command {
         case .configuration: return configurationFields
         case .dirs:
             let sizes = fileSizes
-            return one("datadir_size", .integer(sizes.data))
-                + one("logdir_size", .integer(sizes.log))
+            return one("datadir_size", .number(sizes.data))
+                + one("logdir_size", .number(sizes.log))
         case .environment:
-            return one("zookeeper.version", .text(settings.description.version))
-                + settings.description.environment.map { AdminValue.Field($0.key, .text($0.value)) }
-        case .getTraceMask: return one("tracemask", .integer(statistics.traceMask))
+            return one("zookeeper.version", .string(settings.description.version))
+                + settings.description.environment.map { JSONValue.Field($0.key, .string($0.value)) }
+        case .getTraceMask: return one("tracemask", .number(statistics.traceMask))
         case .hash: return one("digests", .list(digests.map(\.value)))
         case .initialConfiguration:
-            return one("initial_configuration", AdminValue(settings.description.initialText))
+            return one("initial_configuration", JSONValue(settings.description.initialText))
         case .isReadOnly: return one("read_only", .bool(isReadOnly))
         case .lastSnapshot:
             let zxid = newestSnapshot?.zxid ?? Zxid.none
-            return one("zxid", .text(zxid.hex))
-                + one("timestamp", .integer(newestSnapshot?.seconds ?? -1))
+            return one("zxid", .string(zxid.hex))
+                + one("timestamp", .number(newestSnapshot?.seconds ?? -1))
         case .monitor:
-            return samples.flatMap(\.keysAndValues).map { AdminValue.Field($0.key, $0.value) }
+            return samples.flatMap(\.keysAndValues).map { JSONValue.Field($0.key, $0.value) }
         case .observers: return observerFields
         case .systemProperties:
             return settings.description.properties.sorted { $0.key < $1.key }
-                .map { AdminValue.Field($0.key, .text($0.value)) }
+                .map { JSONValue.Field($0.key, .string($0.value)) }
         case .votingView: return one("current_config", votingView)
         case .watchSummary: return watchSummaryFields
         default: return []
         }
     }
 
-    private var configurationFields: [AdminValue.Field] {
+    private var configurationFields: [JSONValue.Field] {
         let description = settings.description
-        var fields = [AdminValue.Field("client_port", .number(description.clientPort))]
+        var fields = [JSONValue.Field("client_port", .number(description.clientPort))]
         if description.secureClientPort >= 0 {
             fields.append(
-                AdminValue.Field("secure_client_port", .number(description.secureClientPort)))
+                JSONValue.Field("secure_client_port", .number(description.secureClientPort)))
         }
         return fields + [
-            AdminValue.Field("data_dir", .text(description.dataDirectory)),
-            AdminValue.Field("data_log_dir", .text(description.logDirectory)),
-            AdminValue.Field("tick_time", .number(settings.tickTimeMilliseconds)),
-            AdminValue.Field("max_client_cnxns", .number(settings.connectionsPerAddressMax)),
-            AdminValue.Field("min_session_timeout", .number(settings.timeoutMin)),
-            AdminValue.Field("max_session_timeout", .number(settings.timeoutMax)),
-            AdminValue.Field("server_id", .number(settings.server.rawValue)),
-            AdminValue.Field(
+            JSONValue.Field("data_dir", .string(description.dataDirectory)),
+            JSONValue.Field("data_log_dir", .string(description.logDirectory)),
+            JSONValue.Field("tick_time", .number(settings.tickTimeMilliseconds)),
+            JSONValue.Field("max_client_cnxns", .number(settings.connectionsPerAddressMax)),
+            JSONValue.Field("min_session_timeout", .number(settings.timeoutMin)),
+            JSONValue.Field("max_session_timeout", .number(settings.timeoutMax)),
+            JSONValue.Field("server_id", .number(settings.server.rawValue)),
+            JSONValue.Field(
                 "client_port_listen_backlog", .number(description.clientPortListenBacklog)),
         ] + quorumFields
     }
@@ -63,59 +64,59 @@ extension ServerReport {
     /// command does not.
     ///
     /// They include the members in force, with their version last.
-    private var quorumFields: [AdminValue.Field] {
+    private var quorumFields: [JSONValue.Field] {
         guard let quorum = settings.quorum else { return [] }
         return [
-            AdminValue.Field("init_limit", .number(quorum.initLimit)),
-            AdminValue.Field("sync_limit", .number(quorum.syncLimit)),
-            AdminValue.Field("membership", .text(membership.text)),
+            JSONValue.Field("init_limit", .number(quorum.initLimit)),
+            JSONValue.Field("sync_limit", .number(quorum.syncLimit)),
+            JSONValue.Field("membership", .string(membership.text)),
         ]
     }
 
-    private func sizeFields(_ sizes: SizeStatistics) -> AdminValue {
+    private func sizeFields(_ sizes: SizeStatistics) -> JSONValue {
         .object([
-            AdminValue.Field("last_buffer_size", .integer(sizes.last)),
-            AdminValue.Field("min_buffer_size", .integer(sizes.min)),
-            AdminValue.Field("max_buffer_size", .integer(sizes.max)),
+            JSONValue.Field("last_buffer_size", .number(sizes.last)),
+            JSONValue.Field("min_buffer_size", .number(sizes.min)),
+            JSONValue.Field("max_buffer_size", .number(sizes.max)),
         ])
     }
 
-    var serverFields: [AdminValue.Field] {
+    var serverFields: [JSONValue.Field] {
         var fields = [
-            AdminValue.Field("version", .text(settings.description.version)),
-            AdminValue.Field("read_only", .bool(isReadOnly)),
-            AdminValue.Field("server_stats", .object(serverStatistics)),
-            AdminValue.Field("client_response", sizeFields(statistics.replySize)),
+            JSONValue.Field("version", .string(settings.description.version)),
+            JSONValue.Field("read_only", .bool(isReadOnly)),
+            JSONValue.Field("server_stats", .object(serverStatistics)),
+            JSONValue.Field("client_response", sizeFields(statistics.replySize)),
         ]
         if case .leading = role {
             fields.append(
-                AdminValue.Field("proposal_stats", sizeFields(statistics.proposalSize)))
+                JSONValue.Field("proposal_stats", sizeFields(statistics.proposalSize)))
         }
-        return fields + [AdminValue.Field("node_count", .number(tree.nodeCount))]
+        return fields + [JSONValue.Field("node_count", .number(tree.nodeCount))]
     }
 
-    private var serverStatistics: [AdminValue.Field] {
+    private var serverStatistics: [JSONValue.Field] {
         let sizes = fileSizes, latency = statistics.latency
         return [
-            AdminValue.Field("packets_sent", .integer(statistics.packetsSent)),
-            AdminValue.Field("packets_received", .integer(statistics.packetsReceived)),
-            AdminValue.Field(
-                "fsync_threshold_exceed_count", .integer(statistics.slowSyncs)),
-            AdminValue.Field("client_response_stats", sizeFields(statistics.replySize)),
-            AdminValue.Field("data_dir_size", .integer(sizes.data)),
-            AdminValue.Field("log_dir_size", .integer(sizes.log)),
-            AdminValue.Field("provider_null", .bool(false)),
-            AdminValue.Field("last_processed_zxid", .integer(lastZxid.rawValue)),
-            AdminValue.Field("outstanding_requests", .number(outstandingRequests)),
-            AdminValue.Field("server_state", .text(modeName)),
-            AdminValue.Field("avg_latency", .decimal(latency.average)),
-            AdminValue.Field("max_latency", .integer(latency.greatest)),
-            AdminValue.Field("min_latency", .integer(latency.minimum)),
-            AdminValue.Field("num_alive_client_connections", .number(clients.count)),
-            AdminValue.Field("auth_failed_count", .integer(statistics.authenticationFailures)),
-            AdminValue.Field("non_mtlsremote_conn_count", .integer(statistics.nonMutualRemote)),
-            AdminValue.Field("non_mtlslocal_conn_count", .integer(statistics.nonMutualLocal)),
-            AdminValue.Field("uptime", .integer(now.monotonicMilliseconds - stopwatch.startedAt)),
+            JSONValue.Field("packets_sent", .number(statistics.packetsSent)),
+            JSONValue.Field("packets_received", .number(statistics.packetsReceived)),
+            JSONValue.Field(
+                "fsync_threshold_exceed_count", .number(statistics.slowSyncs)),
+            JSONValue.Field("client_response_stats", sizeFields(statistics.replySize)),
+            JSONValue.Field("data_dir_size", .number(sizes.data)),
+            JSONValue.Field("log_dir_size", .number(sizes.log)),
+            JSONValue.Field("provider_null", .bool(false)),
+            JSONValue.Field("last_processed_zxid", .number(lastZxid.rawValue)),
+            JSONValue.Field("outstanding_requests", .number(outstandingRequests)),
+            JSONValue.Field("server_state", .string(modeName)),
+            JSONValue.Field("avg_latency", .formatted(latency.average)),
+            JSONValue.Field("max_latency", .number(latency.greatest)),
+            JSONValue.Field("min_latency", .number(latency.minimum)),
+            JSONValue.Field("num_alive_client_connections", .number(clients.count)),
+            JSONValue.Field("auth_failed_count", .number(statistics.authenticationFailures)),
+            JSONValue.Field("non_mtlsremote_conn_count", .number(statistics.nonMutualRemote)),
+            JSONValue.Field("non_mtlslocal_conn_count", .number(statistics.nonMutualLocal)),
+            JSONValue.Field("uptime", .number(now.monotonicMilliseconds - stopwatch.startedAt)),
         ]
     }
 }

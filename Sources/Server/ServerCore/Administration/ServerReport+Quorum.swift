@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Formats
 import Quorum
 
 // The AdminServer's answers about the ensemble.
@@ -12,26 +13,26 @@ extension ServerReport {
         let hosts = membership.member(leader).map { Set($0.quorumEndpoints.map(\.host)) }
         let leaderHosts = hosts.map { $0.map(\.description).sorted().joined(separator: "|") }
         return AdminAnswer([
-            AdminValue.Field("is_leader", .bool(leader == settings.server)),
-            AdminValue.Field("leader_id", .number(leader.rawValue)),
-            AdminValue.Field(
-                "leader_ip", AdminValue(leaderHosts)),
+            JSONValue.Field("is_leader", .bool(leader == settings.server)),
+            JSONValue.Field("leader_id", .number(leader.rawValue)),
+            JSONValue.Field(
+                "leader_ip", JSONValue(leaderHosts)),
         ])
     }
 
-    var votingView: AdminValue {
+    var votingView: JSONValue {
         .object(
             membership.members.filter { $0.role == .participant }.map { member in
-                AdminValue.Field(
+                JSONValue.Field(
                     "\(member.id)",
                     .object([
-                        AdminValue.Field(
+                        JSONValue.Field(
                             "server_addresses", .list(member.quorumEndpoints.map(text))),
-                        AdminValue.Field(
+                        JSONValue.Field(
                             "election_addresses", .list(member.electionEndpoints.map(text))),
-                        AdminValue.Field(
-                            "client_address", .text(clientAddress(of: member))),
-                        AdminValue.Field("learner_type", .text("participant")),
+                        JSONValue.Field(
+                            "client_address", .string(clientAddress(of: member))),
+                        JSONValue.Field("learner_type", .string("participant")),
                     ]))
             })
     }
@@ -44,77 +45,77 @@ extension ServerReport {
         return member.id == settings.server ? "0.0.0.0:\(settings.description.clientPort)" : ""
     }
 
-    private func text(_ endpoint: Endpoint) -> AdminValue { .text("\(endpoint)") }
+    private func text(_ endpoint: Endpoint) -> JSONValue { .string("\(endpoint)") }
 
-    var zabFields: [AdminValue.Field] {
+    var zabFields: [JSONValue.Field] {
         guard let quorum, let own = membership.member(settings.server) else {
             return [
-                AdminValue.Field("voting", .bool(false)), AdminValue.Field("zabstate", .text("")),
+                JSONValue.Field("voting", .bool(false)), JSONValue.Field("zabstate", .string("")),
             ]
         }
         let zxid = lastZxid
         return [
-            AdminValue.Field("myid", .number(settings.server.rawValue)),
-            AdminValue.Field("is_leader", .bool(quorum.leader == settings.server)),
-            AdminValue.Field("quorum_address", addresses(own.quorumEndpoints)),
-            AdminValue.Field("election_address", addresses(own.electionEndpoints)),
-            AdminValue.Field("client_address", .text(clientAddress(of: own))),
-            AdminValue.Field("voting", .bool(own.role == .participant)),
-            AdminValue.Field("last_zxid", .text("0x\(zxid.hex)")),
-            AdminValue.Field("zab_epoch", .number(zxid.epoch.rawValue)),
-            AdminValue.Field("zab_counter", .number(zxid.counter)),
-            AdminValue.Field("zabstate", .text(quorum.phase.rawValue)),
+            JSONValue.Field("myid", .number(settings.server.rawValue)),
+            JSONValue.Field("is_leader", .bool(quorum.leader == settings.server)),
+            JSONValue.Field("quorum_address", addresses(own.quorumEndpoints)),
+            JSONValue.Field("election_address", addresses(own.electionEndpoints)),
+            JSONValue.Field("client_address", .string(clientAddress(of: own))),
+            JSONValue.Field("voting", .bool(own.role == .participant)),
+            JSONValue.Field("last_zxid", .string("0x\(zxid.hex)")),
+            JSONValue.Field("zab_epoch", .number(zxid.epoch.rawValue)),
+            JSONValue.Field("zab_counter", .number(zxid.counter)),
+            JSONValue.Field("zabstate", .string(quorum.phase.rawValue)),
         ]
     }
 
     /// Returns the addresses in Apache ZooKeeper's fields.
     ///
     /// This server does not test which of them are reachable.
-    private func addresses(_ endpoints: [Endpoint]) -> AdminValue {
-        let all = AdminValue.list(endpoints.map(text))
-        let own = endpoints.first.map(text) ?? .text("")
+    private func addresses(_ endpoints: [Endpoint]) -> JSONValue {
+        let all = JSONValue.list(endpoints.map(text))
+        let own = endpoints.first.map(text) ?? .string("")
         let ports = Set(endpoints.map(\.port)).sorted()
         let hosts = Set(endpoints.map { "\($0.host)" }).sorted()
         return .object([
-            AdminValue.Field("empty", .bool(endpoints.isEmpty)),
-            AdminValue.Field("all_addresses", all),
-            AdminValue.Field(
-                "wildcard_addresses", .list(ports.map { .text("0.0.0.0:\($0)") })),
-            AdminValue.Field("all_ports", .list(ports.map { .number($0) })),
-            AdminValue.Field("all_host_strings", .list(hosts.map { .text($0) })),
-            AdminValue.Field("reachable_address", own),
-            AdminValue.Field("all_reachable_addresses", all),
-            AdminValue.Field("all_reachable_addresses_or_all", all),
-            AdminValue.Field("reachable_or_one", own),
-            AdminValue.Field("one", own),
+            JSONValue.Field("empty", .bool(endpoints.isEmpty)),
+            JSONValue.Field("all_addresses", all),
+            JSONValue.Field(
+                "wildcard_addresses", .list(ports.map { .string("0.0.0.0:\($0)") })),
+            JSONValue.Field("all_ports", .list(ports.map { .number($0) })),
+            JSONValue.Field("all_host_strings", .list(hosts.map { .string($0) })),
+            JSONValue.Field("reachable_address", own),
+            JSONValue.Field("all_reachable_addresses", all),
+            JSONValue.Field("all_reachable_addresses_or_all", all),
+            JSONValue.Field("reachable_or_one", own),
+            JSONValue.Field("one", own),
         ])
     }
 
-    var observerFields: [AdminValue.Field] {
+    var observerFields: [JSONValue.Field] {
         let offset = now.wallMilliseconds - now.monotonicMilliseconds
         return [
-            AdminValue.Field(
+            JSONValue.Field(
                 "synced_observers", .number(observers.filter(\.isSynchronized).count)),
-            AdminValue.Field(
+            JSONValue.Field(
                 "observers",
                 .list(
                     observers.map { observer in
                         .object([
-                            AdminValue.Field(
+                            JSONValue.Field(
                                 "remote_socket_address",
-                                .text(
+                                .string(
                                     statistics.learnerAddresses[observer.link].map { "/\($0)" }
                                         ?? "")),
-                            AdminValue.Field("sid", .number(observer.server.rawValue)),
-                            AdminValue.Field(
-                                "established", .integer(observer.establishedAt + offset)),
-                            AdminValue.Field("queued_packets", .integer(0)),
-                            AdminValue.Field("queued_packets_size", .integer(0)),
-                            AdminValue.Field(
-                                "packets_received", .integer(observer.packetsReceived)),
-                            AdminValue.Field("packets_sent", .integer(observer.packetsSent)),
-                            AdminValue.Field("requests", .integer(observer.requests)),
-                            AdminValue.Field("last_zxid", .integer(observer.lastZxid.rawValue)),
+                            JSONValue.Field("sid", .number(observer.server.rawValue)),
+                            JSONValue.Field(
+                                "established", .number(observer.establishedAt + offset)),
+                            JSONValue.Field("queued_packets", .integer(0)),
+                            JSONValue.Field("queued_packets_size", .integer(0)),
+                            JSONValue.Field(
+                                "packets_received", .number(observer.packetsReceived)),
+                            JSONValue.Field("packets_sent", .number(observer.packetsSent)),
+                            JSONValue.Field("requests", .number(observer.requests)),
+                            JSONValue.Field("last_zxid", .number(observer.lastZxid.rawValue)),
                         ])
                     })),
         ]

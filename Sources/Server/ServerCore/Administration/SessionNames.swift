@@ -1,5 +1,6 @@
 package import AviaryRecords
 import Crypto
+import Formats
 
 /// The numbers that represent sessions in an answer over HTTP.
 ///
@@ -9,9 +10,9 @@ import Crypto
 /// every answer.
 package struct SessionNames: Sendable {
     /// The note in an answer that its session ids are not the real ones.
-    static let note = AdminValue.Field(
+    static let note = JSONValue.Field(
         "session_ids",
-        .text("hidden: send an Authorization header, as for the command snapshot, to see them"))
+        .string("hidden: send an Authorization header, as for the command snapshot, to see them"))
 
     /// The secret from which the numbers are computed; nil shows the ids.
     let secret: UInt64?

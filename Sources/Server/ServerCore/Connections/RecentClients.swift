@@ -1,5 +1,6 @@
 import AviaryRecords
 import DequeModule
+import Formats
 import Storage
 
 /// The last records of clients, for a backup that asks for them over HTTP.
@@ -51,17 +52,17 @@ extension Replica {
     ///
     /// If some of them are gone, the open connections come first. So a backup that begins now knows the
     /// clients that have been there for months.
-    func recordFields(from number: Int64) -> [AdminValue.Field] {
+    func recordFields(from number: Int64) -> [JSONValue.Field] {
         let (records, next, isComplete) = recentClients.from(number)
         let open =
             isComplete || !settings.recordsClients
             ? [] : clients.sorted.filter { $0.session != .none }.suffix(Replica.openCountMax)
         let begun = open.map { record(.connected, $0, at: $0.statistics.establishedAt) }
         return [
-            AdminValue.Field(
+            JSONValue.Field(
                 "client_records",
-                .list((begun + records).map { .text(String($0.line.dropLast())) })),
-            AdminValue.Field("next_client_record", .integer(next)),
+                .list((begun + records).map { .string(String($0.line.dropLast())) })),
+            JSONValue.Field("next_client_record", .number(next)),
         ]
     }
 

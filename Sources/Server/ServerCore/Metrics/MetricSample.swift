@@ -2,6 +2,7 @@
 // format of Prometheus.
 
 package import AviaryJute
+import Formats
 
 /// The value of a metric.
 package enum MetricValue: Equatable, Sendable {
@@ -33,22 +34,22 @@ package struct MetricSample: Equatable, Sendable {
     /// The keys of `mntr` without `zk_`, with their values.
     ///
     /// A summary has several of them.
-    var keysAndValues: [(key: String, value: AdminValue)] {
+    var keysAndValues: [(key: String, value: JSONValue)] {
         let full = label.map { "\($0)_\(name)" } ?? name
         switch value {
-        case .text(let text): return [(full, .text(text))]
-        case .gauge(let number), .counter(let number): return [(full, .integer(number))]
-        case .decimal(let text): return [(full, .decimal(text))]
+        case .text(let text): return [(full, .string(text))]
+        case .gauge(let number), .counter(let number): return [(full, .number(number))]
+        case .decimal(let text): return [(full, .formatted(text))]
         case .summary(let reading):
-            var all: [(String, AdminValue)] = [
-                ("avg_" + full, .decimal(reading.mean)), ("min_" + full, .integer(reading.min)),
-                ("max_" + full, .integer(reading.max)), ("cnt_" + full, .integer(reading.count)),
-                ("sum_" + full, .integer(reading.sum)),
+            var all: [(String, JSONValue)] = [
+                ("avg_" + full, .formatted(reading.mean)), ("min_" + full, .number(reading.min)),
+                ("max_" + full, .number(reading.max)), ("cnt_" + full, .number(reading.count)),
+                ("sum_" + full, .number(reading.sum)),
             ]
             guard reading.hasPercentiles else { return all }
             for (prefix, part) in [("p50_", 0.5), ("p95_", 0.95), ("p99_", 0.99), ("p999_", 0.999)]
             {
-                all.append((prefix + full, .integer(Int64(reading.quantile(part).rounded()))))
+                all.append((prefix + full, .number(Int64(reading.quantile(part).rounded()))))
             }
             return all
         }

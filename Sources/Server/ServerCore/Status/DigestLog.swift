@@ -1,4 +1,5 @@
 import AviaryRecords
+import Formats
 
 // The digest of the tree at every 128th zxid. Servers with the same digest have the same tree.
 
@@ -11,11 +12,11 @@ struct DigestLogEntry {
     let zxid: Zxid
     let digest: UInt64
 
-    var value: AdminValue {
+    var value: JSONValue {
         .object([
-            AdminValue.Field("zxid", .integer(zxid.rawValue)),
-            AdminValue.Field("digest", .integer(Int64(bitPattern: digest))),
-            AdminValue.Field("digest_version", .number(TransactionDigest.version)),
+            JSONValue.Field("zxid", .number(zxid.rawValue)),
+            JSONValue.Field("digest", .number(Int64(bitPattern: digest))),
+            JSONValue.Field("digest_version", .number(TransactionDigest.version)),
         ])
     }
 }

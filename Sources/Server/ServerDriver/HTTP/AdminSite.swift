@@ -163,7 +163,7 @@ final class AdminSite: HTTPSite {
             let identities = command == .top ? identities(of: request) : []
             let parameters =
                 command.takesBody
-                ? JSONMembers.read(String(buffer: request.body)) ?? [:] : request.query
+                ? AdminCommand.parameters(ofBody: String(buffer: request.body)) ?? [:] : request.query
             return .answer(
                 host.replica.administer(
                     command, parameters, isAdministrator: isAdministrator, identities: identities,

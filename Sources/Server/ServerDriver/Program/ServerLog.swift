@@ -1,4 +1,5 @@
 import AviaryRecords
+import Formats
 package import ServerCore
 import SystemCalls
 
@@ -51,7 +52,7 @@ package struct ServerLog: Sendable {
         }
         let word = ServerLog.label(level).trimmingSuffix
         return "{\"time\":\"\(date)T\(clock).\(fraction)Z\",\"level\":\"\(word)\",\"server\":"
-            + ServerLog.quoted(name) + ",\"message\":" + ServerLog.quoted(message) + "}\n"
+            + JSONValue.string(name).text(.log) + ",\"message\":" + JSONValue.string(message).text(.log) + "}\n"
     }
 
     private static func label(_ level: LogLevel) -> String {
@@ -61,26 +62,6 @@ package struct ServerLog: Sendable {
         case .warning: "WARN "
         case .error: "ERROR"
         }
-    }
-
-    /// Returns a JSON string, always on one line.
-    static func quoted(_ text: String) -> String {
-        var result = "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": result += "\\\""
-            case "\\": result += "\\\\"
-            case "\n": result += "\\n"
-            default:
-                if scalar.value < 0x20 || scalar.value == 0x7F {
-                    let digits = String(scalar.value, radix: 16)
-                    result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-                } else {
-                    result.unicodeScalars.append(scalar)
-                }
-            }
-        }
-        return result + "\""
     }
 }
 
