@@ -29,16 +29,17 @@ SECONDS ?= 60
 help: ## show these lines
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' Makefile
 
-libyaml:
-	@if pkg-config --exists yaml-0.1 2>/dev/null || [ -e /usr/include/yaml.h ]; then :; \
+libraries:
+	@if { pkg-config --exists yaml-0.1 2>/dev/null || [ -e /usr/include/yaml.h ]; } \
+	    && { pkg-config --exists zlib 2>/dev/null || [ -e /usr/include/zlib.h ] || [ "$$(uname)" = Darwin ]; }; then :; \
 	elif [ "$$(uname)" = Darwin ]; then brew install libyaml pkg-config; \
 	else sudo=$$([ "$$(id -u)" = 0 ] || echo sudo); \
-	    $$sudo apt-get update -qq && $$sudo apt-get install -qq -y --no-install-recommends libyaml-dev >/dev/null; fi
+	    $$sudo apt-get update -qq && $$sudo apt-get install -qq -y --no-install-recommends libyaml-dev zlib1g-dev >/dev/null; fi
 
-build: libyaml ## build the release binary, .build/release/aviary
+build: libraries ## build the release binary, .build/release/aviary
 	$(ORIGIN) $(RELEASE) --product aviary
 
-package: libyaml ## what people install, into .build/package: a tarball that needs only glibc 2.34, and a Debian package
+package: libraries ## what people install, into .build/package: a tarball that needs only glibc 2.34, and a Debian package
 	docker/package/static.sh .build/static
 	$(ORIGIN) PKG_CONFIG_PATH=$(CURDIR)/.build/static $(RELEASE) --product aviary
 	docker/package/package.py $(AVIARY) .build/package
@@ -46,16 +47,16 @@ package: libyaml ## what people install, into .build/package: a tarball that nee
 up: build ## build, then start three servers on this machine until Ctrl-C
 	$(AVIARY) up
 
-test: libyaml ## what a change needs: style, unit tests, simulated ensembles, real servers with real clients
+test: libraries ## what a change needs: style, unit tests, simulated ensembles, real servers with real clients
 	Tests/run.py quick
 
-test-all: libyaml ## the same with all long proofs, against the release
+test-all: libraries ## the same with all long proofs, against the release
 	Tests/run.py all
 
 lint: ## the formatter, strict
 	swift format lint --strict --recursive --parallel Package.swift Sources Tests
 
-unit: libyaml ## build and run the Swift tests: FILTER=TidyTests, TESTS_PART=all for the long ones
+unit: libraries ## build and run the Swift tests: FILTER=TidyTests, TESTS_PART=all for the long ones
 	@Tests/run.py unit
 
 interop: build ## real processes, as released, against Apache ZooKeeper's server and clients: PYTEST='-k mixed -x'
@@ -71,7 +72,7 @@ conformance: build ## random programs compared with Apache ZooKeeper, request by
 	AVIARY_BIN=$${AVIARY_BIN:-$(AVIARY)} .build-interop/venv/bin/pytest Tests/Interop/server/test_conformance_live.py \
 	    --seeds $(SEEDS) --operations $(OPERATIONS) $(PYTEST)
 
-simulator: libyaml
+simulator: libraries
 	$(SIMULATOR) --scratch-path .build/simulator
 
 simulate: simulator ## whole ensembles from seeds, on all cores: SECONDS_TO_SIMULATE=60, or SEEDS_TO_SIMULATE=100000; FIRST=1 JOBS=2
@@ -81,7 +82,7 @@ simulate: simulator ## whole ensembles from seeds, on all cores: SECONDS_TO_SIMU
 same: simulator ## whether servers behave as at another commit, seed by seed: BASE=HEAD~1 SEEDS_TO_SIMULATE=1000
 	Tests/same.py $${BASE:-HEAD~1} $(or $(SEEDS_TO_SIMULATE),1000)
 
-fuzz: libyaml ## decoders of everything from outside, SECONDS_TO_SIMULATE each; TARGETS names some
+fuzz: libraries ## decoders of everything from outside, SECONDS_TO_SIMULATE each; TARGETS names some
 	$(CHECKED) --product fuzz
 	.build/release/fuzz --seconds $(SECONDS_TO_SIMULATE) --seed $${SEED:-$$RANDOM} $(TARGETS)
 
@@ -94,7 +95,7 @@ load: build ## many sessions, znodes and watches, and clients that behave badly,
 	Tests/Interop/setup.sh
 	LOAD=real AVIARY_BIN=$(AVIARY) .build-interop/venv/bin/pytest Tests/Interop/server/test_load.py $(PYTEST)
 
-simulator-with-mutants: libyaml
+simulator-with-mutants: libraries
 	$(SIMULATOR) -Xswiftc -DMUTANTS --scratch-path .build/mutants
 
 mutants: simulator-with-mutants ## known mistakes brought in on purpose, and who notices them
@@ -104,4 +105,4 @@ bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='-
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libyaml build package up test test-all lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench
+.PHONY: help libraries build package up test test-all lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench

@@ -65,6 +65,7 @@ let package = Package(
         .systemLibrary(
             name: "CYAML", path: "Sources/Base/CYAML", pkgConfig: "yaml-0.1",
             providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
+        .systemLibrary(name: "CZlib", path: "Sources/Base/CZlib"),
         // A YAML tree in which every value knows its line
         module("Base/YAML", ["CYAML"]),
         // The records of the protocol and of the files

@@ -7,7 +7,7 @@ ARG BUILT=build
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends libyaml-dev pkg-config make python3 binutils dash busybox-static bash \
+    && apt-get install -y --no-install-recommends libyaml-dev zlib1g-dev pkg-config make python3 binutils dash busybox-static bash \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .

@@ -29,6 +29,7 @@ as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 system_packages() {
     local missing=()
     [ -e /usr/include/yaml.h ] || missing+=(libyaml-dev)
+    [ -e /usr/include/zlib.h ] || missing+=(zlib1g-dev)
     command -v cc >/dev/null || missing+=(gcc libc6-dev)
     command -v javac >/dev/null || missing+=(default-jdk-headless)
     [ -e /usr/include/zookeeper/zookeeper.h ] || missing+=(libzookeeper-mt-dev)

@@ -84,6 +84,7 @@ def licences(folder: pathlib.Path) -> None:
     compiler = pathlib.Path(shutil.which("swiftc") or "swiftc").resolve()
     shutil.copy(compiler.parents[1] / "share/swift/LICENSE.txt", folder / "swift")
     shutil.copy("/usr/share/doc/libyaml-dev/copyright", folder / "libyaml")
+    shutil.copy("/usr/share/doc/zlib1g-dev/copyright", folder / "zlib")
     shutil.copy(f"/usr/share/doc/libgcc-{gcc()}-dev/copyright", folder / "gcc")
     for package in sorted((ROOT / ".build/checkouts").iterdir()):
         texts = [*package.glob("LICENSE*"), *package.glob("NOTICE*"), *package.glob("Sources/**/LICENSE*")]

@@ -54,7 +54,8 @@ def libraries(runtime: str) -> list[Part]:
     told = subprocess.run(["swiftc", "--version"], check=True, text=True, capture_output=True).stdout
     swift = re.findall(r"Swift version (\S+)", told)[0]
     found = [Part("swift", swift, "https://github.com/swiftlang/swift", SWIFT, f"pkg:github/swiftlang/swift@swift-{swift}-RELEASE")]
-    for package, licence in (("libyaml-dev", "MIT"), (f"libgcc-{runtime}-dev", "GPL-3.0-or-later WITH GCC-exception-3.1"),
+    for package, licence in (("libyaml-dev", "MIT"), ("zlib1g-dev", "Zlib"),
+                             (f"libgcc-{runtime}-dev", "GPL-3.0-or-later WITH GCC-exception-3.1"),
                              (f"libstdc++-{runtime}-dev", "GPL-3.0-or-later WITH GCC-exception-3.1")):
         words = ["dpkg-query", "-W", "-f", "${source:Package} ${source:Version}", package]
         source, version = subprocess.run(words, check=True, text=True, capture_output=True).stdout.split()

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Lets the next build link libyaml and the C++ library into the program: static.sh DIRECTORY
+# Lets the next build link libyaml, zlib and the C++ library into the program: static.sh DIRECTORY
 # The linker looks into the folders that pkg-config names before all others. In DIRECTORY it finds only archives.
 set -eu
 if [ $# != 1 ]; then
@@ -29,6 +29,7 @@ while read -r archive package; do
     cp "$path" "$folder/$archive"
 done <<END
 libyaml.a libyaml-dev
+libz.a zlib1g-dev
 libstdc++.a g++
 END
 
@@ -48,6 +49,7 @@ rm -f "$folder/libhypotf.a"
 ar rcD "$folder/libhypotf.a" "$folder/hypotf.o"
 echo 'GROUP(libhypotf.a libm.so.6)' >"$folder/libm.so"
 
+# This file names the folder for all archives.
 cat >"$folder/yaml-0.1.pc" <<END
 Name: yaml
 Description: libyaml as an archive

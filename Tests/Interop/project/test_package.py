@@ -198,7 +198,7 @@ def test_the_tarball_starts_three_servers_on_a_clean_system(artefacts, base):
     [parts] = artefacts.glob("*/share/doc/aviary/sbom.spdx.json")
     names = {each["name"] for each in json.loads(parts.read_text())["packages"]}
     resolved = {each["identity"] for each in json.loads(parts.with_name("Package.resolved").read_text())["pins"]}
-    assert resolved | {"swift", "libyaml-dev", "llhttp"} < names
+    assert resolved | {"swift", "libyaml-dev", "zlib1g-dev", "llhttp"} < names
 
 
 @pytest.mark.machine

@@ -89,7 +89,7 @@ struct CompressionTests {
     private func inflate(_ bytes: [UInt8]) throws -> [UInt8] {
         let fileSystem = SimulatedFileSystem()
         fileSystem.install(bytes, at: "/d/f")
-        var source = try GzipBytes(fileSystem.open("/d/f", .read))
+        let source = try GzipBytes(fileSystem.open("/d/f", .read))
         var result: [UInt8] = []
         while true {
             let chunk = try source.next()
@@ -240,10 +240,20 @@ struct CompressingTests {
         }
     }
 
-    @Test func `the checksum is the same as in gzip`() {
-        var checksum = CRC32()
-        checksum.update(Array("1234".utf8))
-        checksum.update(Array("56789".utf8))
-        #expect(checksum.value == 0xcbf4_3926)
+    @Test func `a gzip file ends with the checksum and the size of all pieces`() {
+        var encoder = GzipEncoder()
+        for piece in ["1234", "", "56789"] { _ = encoder.encode(Array(piece.utf8)) }
+        #expect(encoder.finish() == [3, 0, 0x26, 0x39, 0xf4, 0xcb, 9, 0, 0, 0])
+    }
+
+    @Test func `a small gzip file that expands much is read in bounded pieces`() throws {
+        var encoder = GzipEncoder()
+        let encoded = encoder.encode([UInt8](repeating: 0, count: 4 << 20)) + encoder.finish()
+        let fileSystem = SimulatedFileSystem()
+        fileSystem.install(encoded, at: "/d/f")
+        let source = try GzipBytes(fileSystem.open("/d/f", .read))
+        var sizes: [Int] = []
+        while case let next = try source.next(), !next.isEmpty { sizes.append(next.count) }
+        #expect(sizes == [Int](repeating: 256 << 10, count: 16))
     }
 }

@@ -38,15 +38,23 @@ struct FileBytes {
         StorageError(.damaged, message, path: source.handle.path, offset: offset)
     }
 
-    /// Returns the next byte; nil at the end.
-    mutating func byteIfAny() throws(StorageError) -> UInt8? {
+    /// Returns the next bytes without taking them; none at the end.
+    mutating func unread() throws(StorageError) -> ArraySlice<UInt8> {
         if index == chunk.count {
             chunk = try source.next()
             index = 0
-            if chunk.isEmpty { return nil }
         }
-        defer { index += 1 }
-        return chunk[index]
+        return chunk[index...]
+    }
+
+    /// Takes some of the bytes that `unread` has returned.
+    mutating func skip(_ count: Int) { index += count }
+
+    /// Returns the next byte; nil at the end.
+    mutating func byteIfAny() throws(StorageError) -> UInt8? {
+        guard let byte = try unread().first else { return nil }
+        skip(1)
+        return byte
     }
 
     mutating func byte() throws(StorageError) -> UInt8 {
@@ -57,14 +65,10 @@ struct FileBytes {
     mutating func bytes(_ count: Int) throws(StorageError) -> [UInt8] {
         var result: [UInt8] = []
         while result.count < count {
-            if index == chunk.count {
-                chunk = try source.next()
-                index = 0
-                if chunk.isEmpty { throw failure("ends too early") }
-            }
-            let taken = min(count - result.count, chunk.count - index)
-            result += chunk[index..<(index + taken)]
-            index += taken
+            let part = try unread().prefix(count - result.count)
+            if part.isEmpty { throw failure("ends too early") }
+            result += part
+            skip(part.count)
         }
         return result
     }

@@ -1,25 +1,16 @@
+internal import CZlib
+
 /// Reads a file that was compressed with gzip (`zookeeper.snapshot.compression.method=gz`).
 ///
 /// It does not check the checksum at the end, because the seals in the snapshot cover every byte.
-struct GzipBytes: ByteSource {
-    private enum State {
-        case blockStart
-        case stored(left: Int)
-        case compressed(literals: HuffmanTable, distances: HuffmanTable)
-        case ended
-    }
-
-    /// The longest distance of a copy.
-    private static let windowSize = 32 << 10
+@safe final class GzipBytes: ByteSource {
+    /// The most bytes of one call, however much the file expands.
     private static let chunkSize = 256 << 10
 
-    private var bits: BitReader
-    private var state = State.blockStart
-    private var isLastBlock = false
-    /// The last decoded bytes, which copies may refer to.
-    ///
-    /// New bytes are added at the end.
-    private var output: [UInt8] = []
+    private var file: FileBytes
+    /// zlib keeps the address of the stream, so it must not move.
+    private let stream: UnsafeMutablePointer<z_stream>
+    private var hasEnded = false
 
     init(_ handle: any FileHandle) throws(StorageError) {
         var bytes = FileBytes(handle)
@@ -37,147 +28,40 @@ struct GzipBytes: ByteSource {
             while try bytes.byte() != 0 {}
         }
         if flags & 2 != 0 { _ = try bytes.bytes(2) }
-        self.bits = BitReader(bytes)
+        file = bytes
+        unsafe stream = .allocate(capacity: 1)
+        unsafe stream.initialize(to: z_stream())
+        // With a negative size of the window, zlib reads only the blocks.
+        let status = unsafe inflateInit2_(
+            stream, -MAX_WBITS, ZLIB_VERSION, CInt(MemoryLayout<z_stream>.size))
+        precondition(status == Z_OK, "zlib has no memory")
     }
 
-    mutating func next() throws(StorageError) -> [UInt8] {
-        if output.count > Self.windowSize { output.removeFirst(output.count - Self.windowSize) }
-        let start = output.count
-        while output.count - start < Self.chunkSize {
-            switch state {
-            case .ended: return Array(output[start...])
-            case .blockStart: try startBlock()
-            case .stored(let left): try copyStored(left)
-            case .compressed(let literals, let distances): try decode(literals, distances)
+    deinit {
+        unsafe inflateEnd(stream)
+        unsafe stream.deallocate()
+    }
+
+    func next() throws(StorageError) -> [UInt8] {
+        var output = [UInt8](repeating: 0, count: GzipBytes.chunkSize)
+        var count = 0
+        while !hasEnded, count < output.count {
+            let input = try file.unread()
+            let step = unsafe ZlibStep(stream, from: input, into: &output, at: count) {
+                unsafe inflate(stream, Z_NO_FLUSH)
+            }
+            file.skip(step.taken)
+            count += step.written
+            switch step.status {
+            case Z_OK: continue
+            case Z_STREAM_END: hasEnded = true
+            case Z_BUF_ERROR: throw file.failure("ends too early")
+            // Recovery must not take a sound file for a damaged one.
+            case Z_MEM_ERROR: preconditionFailure("zlib has no memory")
+            default: throw file.failure("holds an invalid code")
             }
         }
-        return Array(output[start...])
-    }
-
-    private mutating func startBlock() throws(StorageError) {
-        if isLastBlock {
-            state = .ended
-            return
-        }
-        isLastBlock = try bits.read(1) == 1
-        switch try bits.read(2) {
-        case 0:
-            bits.skipToByte()
-            let length = try bits.read(16)
-            guard try bits.read(16) == ~length & 0xffff else {
-                throw bits.bytes.failure("holds a block with a wrong length")
-            }
-            state = .stored(left: length)
-        case 1: state = .compressed(literals: Self.fixedLiterals, distances: Self.fixedDistances)
-        case 2: try readTables()
-        default: throw bits.bytes.failure("holds a block of an unknown kind")
-        }
-    }
-
-    private mutating func copyStored(_ left: Int) throws(StorageError) {
-        let count = min(left, 4096)
-        for _ in 0..<count { output.append(UInt8(truncatingIfNeeded: try bits.read(8))) }
-        state = left == count ? .blockStart : .stored(left: left - count)
-    }
-
-    /// Decodes to the end of the block or of the chunk.
-    private mutating func decode(
-        _ literals: HuffmanTable, _ distances: HuffmanTable
-    ) throws(StorageError) {
-        // The format allows a stop at any place. One copy can exceed the limit by up to 258 bytes.
-        let limit = output.count + Self.chunkSize
-        while output.count < limit {
-            guard let symbol = try literals.symbol(from: &bits) else { throw wrongCode }
-            if symbol < 256 {
-                output.append(UInt8(truncatingIfNeeded: symbol))
-            } else if symbol == 256 {
-                state = .blockStart
-                return
-            } else {
-                try copy(symbol - 257, distances)
-            }
-        }
-    }
-
-    private var wrongCode: StorageError { bits.bytes.failure("holds an invalid code") }
-
-    private mutating func copy(_ lengthCode: Int, _ distances: HuffmanTable) throws(StorageError) {
-        guard lengthCode < Self.lengths.count else { throw wrongCode }
-        let (length, lengthBits) = Self.lengths[lengthCode]
-        let count = length + (try bits.read(lengthBits))
-        guard let distanceCode = try distances.symbol(from: &bits),
-            distanceCode < Self.distances.count
-        else { throw wrongCode }
-        let (base, distanceBits) = Self.distances[distanceCode]
-        let distance = base + (try bits.read(distanceBits))
-        guard distance <= output.count else { throw wrongCode }
-        // Copy byte by byte, because a copy may include bytes that it writes itself.
-        for _ in 0..<count { output.append(output[output.count - distance]) }
-    }
-
-    // MARK: Codes
-
-    /// The order in which a block stores the lengths of the code for lengths.
-    private static let order = [
-        16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15,
-    ]
-
-    private mutating func readTables() throws(StorageError) {
-        let literalCount = try bits.read(5) + 257
-        let distanceCount = try bits.read(5) + 1
-        let orderCount = try bits.read(4) + 4
-        var lengthLengths = [Int](repeating: 0, count: Self.order.count)
-        for position in Self.order.prefix(orderCount) { lengthLengths[position] = try bits.read(3) }
-        guard let table = HuffmanTable(lengths: lengthLengths) else { throw wrongCode }
-        var lengths: [Int] = []
-        while lengths.count < literalCount + distanceCount {
-            guard let symbol = try table.symbol(from: &bits) else { throw wrongCode }
-            switch symbol {
-            case ..<16: lengths.append(symbol)
-            case 16:
-                guard let last = lengths.last else { throw wrongCode }
-                lengths += [Int](repeating: last, count: 3 + (try bits.read(2)))
-            case 17: lengths += [Int](repeating: 0, count: 3 + (try bits.read(3)))
-            default: lengths += [Int](repeating: 0, count: 11 + (try bits.read(7)))
-            }
-        }
-        guard lengths.count == literalCount + distanceCount,
-            let literals = HuffmanTable(lengths: Array(lengths[..<literalCount])),
-            let distances = HuffmanTable(lengths: Array(lengths[literalCount...]))
-        else { throw wrongCode }
-        state = .compressed(literals: literals, distances: distances)
-    }
-
-    private static let fixedLiterals = table(
-        [Int](repeating: 8, count: 144) + [Int](repeating: 9, count: 112)
-            + [Int](repeating: 7, count: 24) + [Int](repeating: 8, count: 8))
-    private static let fixedDistances = table([Int](repeating: 5, count: 30))
-
-    private static func table(_ lengths: [Int]) -> HuffmanTable {
-        guard let table = HuffmanTable(lengths: lengths) else {
-            preconditionFailure("the fixed code contradicts itself")
-        }
-        return table
-    }
-
-    /// The least length of each code, and the number of extra bits that are added to it.
-    private static let lengths: [(least: Int, bits: Int)] =
-        steps(from: 3, [8, 4, 4, 4, 4, 4]) + [(258, 0)]
-
-    /// The least distance of each code, and the number of extra bits that are added to it.
-    private static let distances: [(least: Int, bits: Int)] =
-        steps(from: 1, [4] + [Int](repeating: 2, count: 13))
-
-    /// Returns codes whose number of extra bits grows by one from group to group.
-    private static func steps(from start: Int, _ groups: [Int]) -> [(least: Int, bits: Int)] {
-        var result: [(least: Int, bits: Int)] = []
-        var least = start
-        for (bits, count) in groups.enumerated() {
-            for _ in 0..<count {
-                result.append((least, bits))
-                least += 1 << bits
-            }
-        }
-        return result
+        output.removeLast(output.count - count)
+        return output
     }
 }

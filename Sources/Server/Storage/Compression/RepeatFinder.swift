@@ -1,4 +1,4 @@
-/// Divides bytes into new ones and copies of earlier ones, for deflate and snappy.
+/// Divides bytes into new ones and copies of earlier ones, for snappy.
 ///
 /// It makes one pass with a single candidate for each place: the last one whose next four bytes
 /// have the same hash. A snapshot often repeats nearby data (paths of parents, times, versions), so
@@ -15,7 +15,7 @@ enum RepeatFinder {
         var distance: Int
     }
 
-    /// The longest distance in both formats.
+    /// The longest distance of a copy.
     static let distanceMax = 32 << 10
     /// The shortest useful copy; the code for a shorter one takes as much space as its bytes.
     static let copyLengthMin = 4

@@ -50,7 +50,7 @@ enum SnapshotEncoder: Sendable {
     mutating func finish() -> [UInt8] {
         switch self {
         case .plain: return []
-        case .gzip(var encoder):
+        case .gzip(let encoder):
             defer { self = .plain }
             return encoder.finish()
         case .snappy(var encoder):
