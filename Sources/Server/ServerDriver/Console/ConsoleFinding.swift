@@ -1,6 +1,8 @@
 import AviaryRecords
 import Configuration
+import EnsemblePlan
 import Formats
+import Messages
 import ServerCore
 import ServerProbes
 
@@ -16,7 +18,6 @@ package struct ConsoleFinding: Equatable, Sendable {
     /// The command to type next; nil if no command helps.
     package var remedy: String?
 
-    /// Creates a finding.
     package init(
         code: String, isError: Bool, server: Int?, text: String, remedy: String? = nil
     ) {
@@ -50,6 +51,11 @@ struct ShownServer: Sendable {
     var console: String?
 
     var id: Int { Int(glance.id.rawValue) }
+
+    /// The command that asks this server whether it lives.
+    fileprivate var healthCommand: String {
+        Remedy(.health, ["--live", "--server", place.text]).command()
+    }
 }
 
 extension ConsoleFinding {
@@ -60,7 +66,7 @@ extension ConsoleFinding {
     static func of(_ servers: [ShownServer], _ margin: QuorumMargin?) -> [ConsoleFinding] {
         var findings: [ConsoleFinding] = []
         let silent = servers.filter { $0.glance.state == .unreachable }
-        let question = silent.first.map { "aviary health --live --server \($0.place.text)" }
+        let question = silent.first?.healthCommand
         if let margin, margin.mayFail == nil {
             findings.append(
                 ConsoleFinding(
@@ -72,7 +78,7 @@ extension ConsoleFinding {
                 ConsoleFinding(
                     code: "server-silent", isError: true, server: server.id,
                     text: "server \(server.id) does not answer at \(server.place.text)",
-                    remedy: "aviary health --live --server \(server.place.text)"))
+                    remedy: server.healthCommand))
         }
         if let margin, margin.mayFail == 0, margin.count > 2 {
             findings.append(

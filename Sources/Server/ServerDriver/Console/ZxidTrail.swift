@@ -16,10 +16,6 @@ struct ZxidTrail: Sendable {
 
     /// How long readings are kept, and the shortest time between two of them.
     private static let span = TimeAmount.seconds(10), interval = TimeAmount.milliseconds(100)
-    /// The most changes that a healthy server lacks; the launcher's doctor has the same limit.
-    private static let lagMax = 1000
-    /// The time after which a healthy server has what the leader had.
-    private static let patience = TimeAmount.seconds(1)
 
     private var readings: [ServerID: [Reading]] = [:]
 
@@ -49,14 +45,15 @@ struct ZxidTrail: Sendable {
         if let lag = lag(of: last, behind: leader, before: last.askedAt) { return lag }
         // A small lag is true also if the leader has answered a moment later.
         let most = last.zxid.lag(behind: oldest.zxid)
-        return most <= ZxidTrail.lagMax ? most : nil
+        return UpToDate.allows(lag: most) ? most : nil
     }
 
     /// Whether a server still lacks many changes that the leader made more than a second earlier.
     func isLate(_ id: ServerID, behind leader: ServerID) -> Bool {
         guard id != leader, let last = readings[id]?.last else { return false }
-        let lag = lag(of: last, behind: leader, before: last.askedAt - ZxidTrail.patience)
-        return (lag ?? 0) > ZxidTrail.lagMax
+        let catchUp = TimeAmount.milliseconds(Int64(UpToDate.catchUpSeconds * 1000))
+        let lag = lag(of: last, behind: leader, before: last.askedAt - catchUp)
+        return !UpToDate.allows(lag: lag ?? 0)
     }
 
     private func lag(of reading: Reading, behind leader: ServerID, before time: NIODeadline) -> Int?
