@@ -1,6 +1,7 @@
 package import ArgumentParser
 import Configuration
 import Formats
+import ServerDriver
 import ServerProbes
 import Specs
 import SystemCalls
@@ -26,7 +27,7 @@ package struct AviaryCommand: AsyncParsableCommand {
               aviary status                  see which server leads
               aviary down                    stop the servers, and keep the data
             """,
-        version: "0.1.0",
+        version: AviaryVersion.number,
         subcommands: [
             EntrypointCommand.self, HostServiceCommand.self, CommandGuard.self,
             BackupObserverCommand.self, ConsoleRelayCommand.self, AdminPassageCommand.self,

@@ -38,7 +38,7 @@ struct CLICommand: AsyncParsableCommand {
             if target.ensemble == nil, home.names.isEmpty { return }
             words = ["-server", try servers(of: home.find(target.ensemble), for: target)] + words
         }
-        let code = await Shell.run(arguments: words, version: ServerProgram.version)
+        let code = await Shell.run(arguments: words, version: AviaryVersion.serverLine)
         if code != 0 { throw ExitCode(code) }
     }
 

@@ -74,10 +74,10 @@ struct EntrypointCommand: AsyncParsableCommand {
         case .purge(let count):
             try Program.run(saying: complain) { try purge(plan.storage, keeping: count) }
         case .showVersion:
-            Program.show("Apache ZooKeeper, version \(ServerProgram.version)")
+            Program.show("Apache ZooKeeper, version \(AviaryVersion.serverLine)")
         case .showStatus(let path): try showStatus(path, plan)
         case .shell(let words):
-            let code = await Shell.run(arguments: words, version: ServerProgram.version)
+            let code = await Shell.run(arguments: words, version: AviaryVersion.serverLine)
             if code != 0 { throw ExitCode(code) }
         case .verb(let words): try Container.execute([Program.path] + words)
         case .execute(let words): try Container.execute(words)

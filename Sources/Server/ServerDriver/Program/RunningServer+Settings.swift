@@ -79,7 +79,7 @@ extension RunningServer {
 
     private func description() -> ServerDescription {
         var description = ServerDescription()
-        description.version = ServerProgram.version
+        description.version = AviaryVersion.serverLine
         let configuration = files.configuration
         description.secureClientPort = configuration.secureClientPort.map { Int32($0) } ?? -1
         if let port = files.plainPort { description.clientPort = Int32(port) }

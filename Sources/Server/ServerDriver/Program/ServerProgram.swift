@@ -12,10 +12,6 @@ import SystemCalls
 ///
 /// Every runtime starts this program.
 package enum ServerProgram {
-    /// The version that `srvr` shows: that of the protocol and the file formats, then that of
-    /// Aviary.
-    package static let version = "3.9.5-aviary-0.1, built on 2026-11-21 00:00 UTC"
-
     /// Runs the server of a zoo.cfg until it is stopped.
     ///
     /// `isEnvironmentExplained`: whether the caller has already reported environment variables

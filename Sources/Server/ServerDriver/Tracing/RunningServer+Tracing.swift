@@ -13,7 +13,7 @@ extension RunningServer {
     ) -> SpanSender {
         let resource = SpanBatch.Resource(
             server: files.server, ensemble: files.configuration.ensemble,
-            version: String(ServerProgram.version.prefix { $0 != "," }))
+            version: AviaryVersion.server)
         return SpanSender(
             to: collector, resource, loop: loop, httpLoop: httpGroup.next(), serverLog: serverLog
         ) { [weak replica] sent, dropped in
