@@ -23,7 +23,7 @@ from namespaces import CLIENTS
 HEAL_SECONDS = 90
 # The exit code of a server that cannot use its disk or finds damaged files (COMPATIBILITY.md).
 DISK_CODE = 10
-# What a server of Aviary logs when it leaves a leader that gives no signs of life.
+# What a server of Aviary logs when it leaves a leader that sends no heartbeats.
 SILENT_LEADER = "a majority of the voters has heard nothing from it"
 # The seconds in which a healed fault still has effects, such as servers that start.
 AFTERMATH = 5

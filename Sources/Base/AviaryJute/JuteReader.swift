@@ -39,10 +39,6 @@ public struct JuteReader: ~Escapable {
         return Value(bigEndian: value)
     }
 
-    /// Reads one byte.
-    @inlinable
-    public mutating func readByte() throws(JuteError) -> UInt8 { try load(UInt8.self) }
-
     /// Reads a `boolean`; every byte but 0 is true.
     @inlinable
     public mutating func readBool() throws(JuteError) -> Bool { try load(UInt8.self) != 0 }

@@ -262,7 +262,7 @@ def test_one_change_can_replace_the_whole_list_of_members(dynamic, kazoo, compos
 
 @pytest.mark.ours
 def test_a_slow_disk_of_the_leader_causes_no_election(tmp_path, started, kazoo):
-    """One sync takes longer than the followers wait for a sign of life."""
+    """One sync takes longer than the followers wait for a heartbeat."""
     ensemble = Dynamic(tmp_path, started, ["aviary"] * 3, {**DYNAMIC, "aviary.leaderTimeoutMs": 1500, "syncLimit": 30})
     disks = {number: SlowDisk(ensemble[number]) for number in (1, 2, 3)}
     for server in [ensemble[number].start() for number in disks]:

@@ -30,7 +30,7 @@ struct SessionTrackerTests {
         #expect(tracker.nextDeadline == 72_000)
         #expect(tracker.touch(session, timeout: 10_000, now: 63_000))
         #expect(tracker.expire(now: 72_000) == [])
-        // It was heard of, so the next pause counts anew. Without a sign of life, a second one does not.
+        // It was heard of, so the next pause counts anew. Without a heartbeat, a second one does not.
         #expect(tracker.expire(now: 90_000) == [])
         #expect(tracker.expire(now: 120_000) == [session])
     }

@@ -223,9 +223,9 @@ struct SlowRequestTests {
     }
 }
 
-struct PassageTimesTests {
+struct StageTimestampsTests {
     @Test func `one entry covers all transactions that pass together`() {
-        var times = PassageTimes(interval: 10)
+        var times = StageTimestamps(interval: 10)
         times.passed(through: Zxid(5), at: 100)
         times.passed(through: Zxid(9), at: 120)
         times.passed(through: Zxid(12), at: 125)
@@ -234,7 +234,7 @@ struct PassageTimesTests {
     }
 
     @Test func `old transactions are forgotten, and zxids that are assigned again count anew`() {
-        var times = PassageTimes(interval: 1)
+        var times = StageTimestamps(interval: 1)
         for number in 1...1000 as ClosedRange<Int64> {
             times.passed(through: Zxid(number), at: number * 10)
         }
@@ -244,7 +244,7 @@ struct PassageTimesTests {
     }
 
     @Test func `a report that comes too late changes nothing`() {
-        var times = PassageTimes(interval: 1)
+        var times = StageTimestamps(interval: 1)
         times.passed(through: Zxid(5), at: 100)
         times.passed(through: Zxid(7), at: 200)
         times.passed(through: Zxid(6), at: 150)

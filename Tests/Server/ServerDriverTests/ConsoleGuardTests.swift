@@ -102,6 +102,6 @@ struct ConsoleGuardTests {
             ("orders", "orders"), ("orders.prod", "orders.prod"),
         ])
     func `an ensemble is shown by its name`(_ mark: String, _ name: String) {
-        #expect(ConsoleSite.ensembleName(mark) == name)
+        #expect(ConsoleResponder.ensembleName(mark) == name)
     }
 }

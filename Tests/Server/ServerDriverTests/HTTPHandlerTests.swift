@@ -5,8 +5,8 @@ import Testing
 
 @testable import ServerDriver
 
-/// A site whose responses repeat the request.
-private final class Echo: HTTPSite {
+/// A responder whose responses repeat the request.
+private final class Echo: HTTPResponder {
     private let loop: any EventLoop
     private let sizeMax: Int
 
@@ -27,14 +27,14 @@ private final class Echo: HTTPSite {
     }
 }
 
-/// A connection to the site, without a socket.
+/// A connection to the responder, without a socket.
 private struct Connection {
     let channel: EmbeddedChannel
 
     init(isCrowded: Bool = false, sizeMax: Int = 10) throws {
         channel = EmbeddedChannel()
-        let site = Echo(channel.embeddedEventLoop, sizeMax: sizeMax)
-        try channel.pipeline.syncOperations.addHandler(HTTPHandler(site, isCrowded: isCrowded))
+        let responder = Echo(channel.embeddedEventLoop, sizeMax: sizeMax)
+        try channel.pipeline.syncOperations.addHandler(HTTPHandler(responder, isCrowded: isCrowded))
     }
 
     /// Sends a request.
@@ -91,7 +91,7 @@ struct HTTPHandlerTests {
         #expect(!connection.channel.isActive)
     }
 
-    @Test func `an error of a site gives the status 500`() throws {
+    @Test func `an error of a responder gives the status 500`() throws {
         #expect(try Connection().ask(.GET, "/broken").head.status == .internalServerError)
     }
 

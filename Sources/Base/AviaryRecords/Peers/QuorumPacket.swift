@@ -122,7 +122,7 @@ public struct LearnerInfo: Equatable, Sendable {
     /// higher version as the same.
     public static let versionWithSecureClients: Int32 = 0x10001
 
-    /// The protocol version of a server that also reads signs of life; see `SignOfLife`.
+    /// The protocol version of a server that also reads heartbeats; see `SignOfLife`.
     public static let versionWithSignsOfLife: Int32 = 0x10002
 
     /// The id of the learner.

@@ -1,17 +1,17 @@
 public import AviaryJute
 
-/// The data of a PING that is a sign of life.
+/// The data of a PING that is a heartbeat.
 ///
-/// A leader sends signs of life only while all voters know them, see
+/// A leader sends heartbeats only while all voters know them, see
 /// `LearnerInfo.versionWithSignsOfLife`. Its other PINGs have no data.
 public struct SignOfLife: Equatable, Sendable {
-    /// The time in milliseconds within which the next sign follows; 0 if none will follow.
+    /// The time in milliseconds within which the next heartbeat follows; 0 if none will follow.
     public var next: Int32
 
-    /// Makes a sign that promises another one within `next` milliseconds.
+    /// Makes a heartbeat that promises another one within `next` milliseconds.
     public init(next: Int32) { self.next = next }
 
-    /// Reads the data of a PING; nil if it is no sign of life.
+    /// Reads the data of a PING; nil if it is no heartbeat.
     public init?(data: [UInt8]?) {
         guard let data, data.count == 4 else { return nil }
         var reader = JuteReader(data.rawSpan)

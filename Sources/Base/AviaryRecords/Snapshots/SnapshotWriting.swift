@@ -22,20 +22,6 @@ extension JuteWriter {
         }
     }
 
-    /// Writes a znode; the root comes first, with the empty path.
-    public mutating func writeSnapshotZnode(
-        path: RawSpan, data: RawSpan?, aclIndex: Int64, stat: StatPersisted
-    ) {
-        writeBuffer(path)
-        if let data {
-            writeBuffer(data)
-        } else {
-            writeInt32(-1)
-        }
-        writeInt64(aclIndex)
-        stat.write(to: &self)
-    }
-
     /// Writes the end mark of the body.
     public mutating func writeSnapshotEnd() {
         writeBuffer(Path.root.bytes)

@@ -44,7 +44,4 @@ extension Path {
 
     /// Whether the path contains a NUL byte.
     package var containsNUL: Bool { bytes.contains(0) }
-
-    /// Whether the path ends in `/`, which only a sequential create allows.
-    package var endsInSlash: Bool { bytes.last == Path.slash }
 }

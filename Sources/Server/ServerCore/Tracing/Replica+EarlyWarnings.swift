@@ -72,7 +72,7 @@ extension Replica {
     private static let notificationCost = 25_000
     /// The time for which a change may keep the server busy, in nanoseconds.
     ///
-    /// A leader that gives no sign of life for 400 ms is replaced.
+    /// A leader that sends no heartbeat for 400 ms is replaced.
     private static let stormMin = 250_000_000
     /// The number of new watches of a znode after which the cost is estimated again.
     private static let watchStep = 8

@@ -3,7 +3,7 @@ import AviaryRecords
 /// What is needed to explain a chosen request.
 ///
 /// Nothing is kept for each request. What has happened to one follows from the times of whole
-/// batches: see `PassageTimes`.
+/// batches: see `StageTimestamps`.
 struct RequestTracer {
     /// What is known about an answer before its path.
     struct Answer {
@@ -20,14 +20,14 @@ struct RequestTracer {
     /// The answer that was chosen last.
     var answer: Answer?
     /// Followers and observers: when the leader's proposals came.
-    var received: PassageTimes
+    var received: StageTimestamps
     /// When transactions were on the disk of this server.
-    var logged: PassageTimes
+    var logged: StageTimestamps
     private var second: (begin: Int64, count: Int) = (0, 0)
 
     init(_ settings: TracingSettings) {
-        self.received = PassageTimes(interval: settings.slowMilliseconds / 64)
-        self.logged = PassageTimes(interval: settings.slowMilliseconds / 64)
+        self.received = StageTimestamps(interval: settings.slowMilliseconds / 64)
+        self.logged = StageTimestamps(interval: settings.slowMilliseconds / 64)
     }
 
     /// Whether there is time to explain one more slow request.

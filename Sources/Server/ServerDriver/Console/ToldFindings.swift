@@ -7,7 +7,7 @@ package struct ToldFindings: Equatable {
     /// The kind of data that has them.
     static let kind = "/data/findings"
     /// The address that takes them from an administrator.
-    package static let path = ConsoleSite.path + kind
+    package static let path = ConsoleResponder.path + kind
     /// The field of the answer that says whether a page has shown the former findings.
     package static let watchedField = "isWatched"
 
@@ -55,7 +55,7 @@ package struct ToldFindings: Equatable {
     }
 }
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// Answers `/data/findings`.
     func hear(_ request: HTTPRequest, _ caller: Caller) throws(ConsoleRefusal) -> JSONValue {
         guard caller.isAdministrator else {

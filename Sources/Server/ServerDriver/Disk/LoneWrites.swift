@@ -6,7 +6,7 @@
 ///
 /// While the loop writes, all others wait. So it does that only if there is nothing else to do, if the
 /// disk has long been fast, and if no other server depends on this one: a leader whose disk hangs must go
-/// on giving signs of life, because the disks of the others are enough for a commit.
+/// on sending heartbeats, because the disks of the others are enough for a commit.
 struct LoneWrites {
     /// How many commits in a row must have had one entry, and little beside it.
     private static let commitsMin = 16

@@ -2,7 +2,7 @@ import Certificates
 import NIOCore
 import NIOHTTP1
 
-// A complete request and its response, for the sites of this server.
+// A complete request and its response, for the responders of this server.
 
 /// A complete HTTP request.
 struct HTTPRequest: Sendable {
@@ -88,7 +88,7 @@ struct HTTPRequest: Sendable {
     }
 }
 
-/// The response of a site.
+/// The response of a responder.
 struct HTTPResponse: Sendable {
     var status: HTTPResponseStatus
     var headers: HTTPHeaders
@@ -131,7 +131,7 @@ struct HTTPBodyBound: Sendable {
 }
 
 /// An object that answers HTTP requests.
-protocol HTTPSite: AnyObject, Sendable {
+protocol HTTPResponder: AnyObject, Sendable {
     /// Returns the limit for the body of a request.
     ///
     /// Only the head is known then; no more is read before the result.

@@ -5,30 +5,30 @@ import NIOHTTP1
 import NIOTLS
 import ServerCore
 
-/// One HTTP connection: collects each request, passes it to the site and writes the response.
+/// One HTTP connection: collects each request, passes it to the responder and writes the response.
 ///
 /// NIO's pipelining handler before this one passes on only one request at a time.
 final class HTTPHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
-    private let site: any HTTPSite
+    private let responder: any HTTPResponder
     /// Whether there are so many connections that this one may only send health probes.
     private let isCrowded: Bool
     private var isSecure = false
     private var subject: String?
     private var request: HTTPRequest?
     private var head: HTTPRequestHead?
-    /// The limit for the body; nil while the site is deciding it.
+    /// The limit for the body; nil while the responder is deciding it.
     private var bodyBound: HTTPBodyBound? = HTTPBodyBound(sizeMax: 0)
     /// Whether the whole request arrived before the limit was known.
     private var hasEnded = false
     private var isTooLarge = false
-    /// Whether the client waits for the site, and so is not idle.
+    /// Whether the client waits for the responder, and so is not idle.
     private var isAwaitingAnswer = false
 
-    init(_ site: any HTTPSite, isCrowded: Bool) {
-        self.site = site
+    init(_ responder: any HTTPResponder, isCrowded: Bool) {
+        self.responder = responder
         self.isCrowded = isCrowded
     }
 
@@ -65,8 +65,8 @@ final class HTTPHandler: ChannelInboundHandler {
         bodyBound = nil
         hasEnded = false
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        context.channel.setOption(.autoRead, value: false).flatMap { [site] in
-            site.bodyBound(request)
+        context.channel.setOption(.autoRead, value: false).flatMap { [responder] in
+            responder.bodyBound(request)
         }.hop(to: context.eventLoop).whenComplete { result in
             let (this, context) = bound.value
             let bodyBound = (try? result.get()) ?? HTTPBodyBound(sizeMax: 0)
@@ -96,7 +96,7 @@ final class HTTPHandler: ChannelInboundHandler {
         }
         let both = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         isAwaitingAnswer = true
-        site.respond(request).hop(to: context.eventLoop).whenComplete { result in
+        responder.respond(request).hop(to: context.eventLoop).whenComplete { result in
             let (this, context) = both.value
             this.isAwaitingAnswer = false
             switch result {

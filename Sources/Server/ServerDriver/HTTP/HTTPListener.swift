@@ -5,7 +5,7 @@ import NIOPosix
 import ServerCore
 import SystemCalls
 
-/// Listens for HTTP connections and passes each request to a site.
+/// Listens for HTTP connections and passes each request to a responder.
 ///
 /// It has its own event loop. So its requests take turns with those of ZooKeeper clients
 /// (`ServerTurns`), and it can report that the server's loop is blocked.
@@ -20,19 +20,19 @@ final class HTTPListener: Sendable {
     private static let probeCountMax = 288
 
     private let loop: any EventLoop
-    private let site: any HTTPSite
+    private let responder: any HTTPResponder
     private let idleTimeout: TimeAmount
     /// The TLS settings; nil if all connections are plain.
     private let security: PeerSecurity?
     private let connectionCount = NIOLockedValueBox(0)
 
     init(
-        on loop: any EventLoop, _ site: any HTTPSite, idleTimeout: TimeAmount,
+        on loop: any EventLoop, _ responder: any HTTPResponder, idleTimeout: TimeAmount,
         security: PeerSecurity? = nil
     ) {
         self.security = security
         self.loop = loop
-        self.site = site
+        self.responder = responder
         self.idleTimeout = idleTimeout
     }
 
@@ -76,7 +76,7 @@ final class HTTPListener: Sendable {
             try pipeline.addHandler(IdleStateHandler(allTimeout: idleTimeout))
             try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
             try pipeline.addHandler(
-                HTTPHandler(site, isCrowded: count > HTTPListener.connectionCountMax))
+                HTTPHandler(responder, isCrowded: count > HTTPListener.connectionCountMax))
         }
     }
 }

@@ -17,10 +17,10 @@ extension RunningServer {
         guard admin.isEnabled || metrics.isEnabled else { return }
         let loop = httpGroup.next()
         if admin.isEnabled {
-            let site = AdminSite(
+            let responder = AdminResponder(
                 host, admin, consoleSettings, Examination(examine ?? { nil }), probesOn: loop)
             let listener = HTTPListener(
-                on: loop, site, idleTimeout: .milliseconds(max(1, admin.idleTimeout)),
+                on: loop, responder, idleTimeout: .milliseconds(max(1, admin.idleTimeout)),
                 security: adminSecurity)
             if let adminSecurity { watch(adminSecurity.context, "administrators", host.loop) }
             open(
@@ -33,11 +33,11 @@ extension RunningServer {
         if metrics.isEnabled { openMetrics(host, on: loop) }
     }
 
-    private var consoleSettings: ConsoleSite.Settings {
+    private var consoleSettings: ConsoleResponder.Settings {
         let configuration = files.configuration
-        var settings = ConsoleSite.Settings()
+        var settings = ConsoleResponder.Settings()
         settings.console = configuration.console
-        settings.ensemble = configuration.ensemble.map(ConsoleSite.ensembleName)
+        settings.ensemble = configuration.ensemble.map(ConsoleResponder.ensembleName)
         settings.clientPlace = files.plainPort.map { port in
             let address = configuration.clientPortAddress ?? "0.0.0.0"
             let isWildcard = HostName.isWildcard(address)
@@ -59,7 +59,7 @@ extension RunningServer {
 
     private func openMetrics(_ host: ReplicaHost, on loop: any EventLoop) {
         let metrics = files.configuration.metrics
-        let site = MetricsSite(host, metrics, probesOn: loop)
+        let responder = MetricsResponder(host, metrics, probesOn: loop)
         let name = "metrics for Prometheus"
         var isPlainOpen = false
         do throws(TLSProblem) {
@@ -68,7 +68,7 @@ extension RunningServer {
                 watch(security.context, "Prometheus", host.loop)
                 isPlainOpen = security.takesPlain
                 open(
-                    HTTPListener(on: loop, site, idleTimeout: .seconds(60), security: security),
+                    HTTPListener(on: loop, responder, idleTimeout: .seconds(60), security: security),
                     metrics.address, port, name + " with TLS",
                     keys: "choose another metricsProvider.httpsPort")
             }
@@ -78,7 +78,7 @@ extension RunningServer {
         }
         guard metrics.hasPlainPort, !isPlainOpen else { return }
         open(
-            HTTPListener(on: loop, site, idleTimeout: .seconds(60)), metrics.address, metrics.port,
+            HTTPListener(on: loop, responder, idleTimeout: .seconds(60)), metrics.address, metrics.port,
             name, keys: "choose another metricsProvider.httpPort")
     }
 

@@ -9,7 +9,7 @@ extension EnsembleSimulation {
     private static let aftermath: Int64 = 1_000_000
 
     /// The silence after which the voters of this run replace their leader, in milliseconds; 0 in
-    /// runs without signs of life.
+    /// runs without heartbeats.
     var leaderTimeout: Int64 { [0, 100, 300, 300][Int(seed / 3 % 4)] }
 
     /// Remembers that a process stands still for `pause` microseconds.

@@ -52,7 +52,7 @@ final class SimulatedServer {
     var doom: Int?
     /// The process is stopped until this time; events wait for it.
     var stoppedUntil: Int64 = 0
-    /// Until this time the other servers may have missed a sign of life, because the process stood
+    /// Until this time the other servers may have missed a heartbeat, because the process stood
     /// still for long.
     var excusedUntil: Int64 = 0
     /// Whether the server may end itself because its disk had a planned fault.

@@ -10,8 +10,8 @@ import ServerProbes
 ///
 /// Every answer has exactly what the caller may read through the client port. The replica answers in
 /// short turns, and the text is made on other threads.
-final class ConsoleSite: Sendable {
-    /// The settings that the site needs.
+final class ConsoleResponder: Sendable {
+    /// The settings that the responder needs.
     struct Settings: Sendable {
         var console = ConsoleConfiguration()
         /// The name of the ensemble; nil if it has none.
@@ -48,7 +48,7 @@ final class ConsoleSite: Sendable {
     let loop: any EventLoop
     private let turns: ServerTurns
 
-    /// Creates the site; call this on the loop of the server.
+    /// Creates the responder; call this on the loop of the server.
     init(
         _ host: ReplicaHost, _ settings: Settings, _ turns: ServerTurns,
         _ examination: Examination, on loop: any EventLoop
@@ -79,12 +79,12 @@ final class ConsoleSite: Sendable {
 
     /// Returns the limit for the body of a request.
     func bodyBound(_ request: HTTPRequest) -> HTTPBodyBound {
-        HTTPBodyBound(sizeMax: ConsoleSite.bodySizeMax)
+        HTTPBodyBound(sizeMax: ConsoleResponder.bodySizeMax)
     }
 
     func respond(_ request: HTTPRequest) -> EventLoopFuture<HTTPResponse> {
         loop.makeFutureWithTask { [self] in
-            let kind = String(request.path.dropFirst(ConsoleSite.path.count))
+            let kind = String(request.path.dropFirst(ConsoleResponder.path.count))
             let isPage = kind.isEmpty || kind == "/"
             do throws(ConsoleRefusal) {
                 let caller = try await admit(request, opensPage: isPage)

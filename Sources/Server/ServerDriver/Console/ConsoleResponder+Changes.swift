@@ -8,7 +8,7 @@ import ServerProbes
 // Changes of znodes through the page. A session of the client library performs them with the
 // credentials of the caller, so that ACLs, quotas and the audit log apply as for every client.
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// The most bytes of data: as many as the page shows.
     private static let dataMax = ZnodeView.dataMax
 
@@ -20,7 +20,7 @@ extension ConsoleSite {
             throw ConsoleRefusal(
                 403, "This console changes nothing. To allow it: aviary.console.changes=true.")
         }
-        guard let body = request.json, let change = ZnodeChange(body, dataMax: ConsoleSite.dataMax)
+        guard let body = request.json, let change = ZnodeChange(body, dataMax: ConsoleResponder.dataMax)
         else {
             throw ConsoleRefusal(
                 400,
@@ -89,7 +89,7 @@ extension ConsoleSite {
     }
 }
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// Returns the client port of this server without TLS; a change of the configuration can move it.
     private func clientPlace(_ own: Member?) -> ServerPlace? {
         guard var place = settings.clientPlace, let client = own?.client else {

@@ -8,7 +8,7 @@ import ServerProbes
 
 // Sessions with what belongs to them, and queues with their members.
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// Answers `/data/sessions?after=ID&count=500`.
     func sessions(
         _ request: HTTPRequest, _ caller: Caller
@@ -114,14 +114,14 @@ extension ConsoleSite {
             NIOLoopBound(
                 QueueGathering(host.value.replica, credentials: held), eventLoop: host.value.loop)
         }
-        var book = QueueBook(membersMax: ConsoleSite.membersMax)
+        var book = QueueBook(membersMax: ConsoleResponder.membersMax)
         while true {
             let found = try await ask { replica, _ in gathering.value.next(replica) }
             book.add(found.znodes)
             if found.isLast { break }
         }
         var queues: [(path: Path, kind: QueueKind, count: Int, members: [QueueMember])] = []
-        for (path, queue) in book.longest(ConsoleSite.queuesMax) {
+        for (path, queue) in book.longest(ConsoleResponder.queuesMax) {
             let names = queue.first.map(\.name)
             let (members, hasOneChild) = try await ask { replica, _ in
                 (

@@ -7,7 +7,7 @@ import ServerProbes
 
 // The state of the ensemble, and this server's part of it for others.
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// Answers `/data/state`.
     func state(
         _ request: HTTPRequest, _ caller: Caller

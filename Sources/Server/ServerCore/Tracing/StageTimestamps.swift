@@ -5,8 +5,8 @@ import DequeModule
 ///
 /// Transactions get there in order, and many at once. So one entry is enough for all of them, and
 /// only the last seconds are kept.
-struct PassageTimes {
-    private struct Passage {
+struct StageTimestamps {
+    private struct Entry {
         /// The last transaction that had passed at that time.
         var zxid: Zxid
         var time: Int64
@@ -16,8 +16,8 @@ struct PassageTimes {
     private static let countMax = 256
     /// The milliseconds that one entry covers.
     private let interval: Int64
-    private var passages = Deque<Passage>()
-    /// The time of the first passage that the newest entry covers.
+    private var entries = Deque<Entry>()
+    /// The time of the first transaction that the newest entry covers.
     private var beganAt: Int64 = 0
     /// The last transaction before the oldest entry.
     private var forgotten = Zxid.none
@@ -26,24 +26,24 @@ struct PassageTimes {
 
     /// Records that all transactions up to `zxid` have passed.
     mutating func passed(through zxid: Zxid, at time: Int64) {
-        guard let last = passages.last else { return begin(zxid, time) }
+        guard let last = entries.last else { return begin(zxid, time) }
         if zxid <= last.zxid {
             // Two threads report, and the later one can be first.
             guard time > last.time else { return }
             // A new leader can give up transactions and assign their zxids again.
-            passages.removeAll(keepingCapacity: true)
+            entries.removeAll(keepingCapacity: true)
             forgotten = .none
             return begin(zxid, time)
         }
         guard time - beganAt >= interval else {
-            return passages[passages.count - 1] = Passage(zxid: zxid, time: time)
+            return entries[entries.count - 1] = Entry(zxid: zxid, time: time)
         }
-        if passages.count == PassageTimes.countMax { forgotten = passages.removeFirst().zxid }
+        if entries.count == StageTimestamps.countMax { forgotten = entries.removeFirst().zxid }
         begin(zxid, time)
     }
 
     private mutating func begin(_ zxid: Zxid, _ time: Int64) {
-        passages.append(Passage(zxid: zxid, time: time))
+        entries.append(Entry(zxid: zxid, time: time))
         beganAt = time
     }
 
@@ -51,11 +51,11 @@ struct PassageTimes {
     func time(of zxid: Zxid) -> Int64? {
         guard zxid > forgotten else { return nil }
         var low = 0
-        var high = passages.count
+        var high = entries.count
         while low < high {
             let middle = (low + high) / 2
-            if passages[middle].zxid < zxid { low = middle + 1 } else { high = middle }
+            if entries[middle].zxid < zxid { low = middle + 1 } else { high = middle }
         }
-        return low < passages.count ? passages[low].time : nil
+        return low < entries.count ? entries[low].time : nil
     }
 }

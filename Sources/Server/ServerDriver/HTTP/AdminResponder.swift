@@ -6,7 +6,7 @@ import NIOHTTP1
 import ServerCore
 
 /// The AdminServer: the commands at their URL, the health probes, and a page that lists them all.
-final class AdminSite: HTTPSite {
+final class AdminResponder: HTTPResponder {
     private static let html = "text/html; charset=utf-8"
     /// The most bytes of a snapshot to restore.
     ///
@@ -21,10 +21,10 @@ final class AdminSite: HTTPSite {
     private let settings: AdminConfiguration
     private let gate: NIOLoopBound<AdminGate>
     private let health: HealthCheck
-    private let console: ConsoleSite
+    private let console: ConsoleResponder
 
     init(
-        _ host: ReplicaHost, _ settings: AdminConfiguration, _ console: ConsoleSite.Settings,
+        _ host: ReplicaHost, _ settings: AdminConfiguration, _ console: ConsoleResponder.Settings,
         _ examination: Examination, probesOn loop: any EventLoop
     ) {
         self.loop = loop
@@ -33,12 +33,12 @@ final class AdminSite: HTTPSite {
         self.settings = settings
         self.gate = NIOLoopBound(AdminGate(settings), eventLoop: host.loop)
         self.health = HealthCheck(host, on: loop)
-        self.console = ConsoleSite(host, console, turns, examination, on: loop)
+        self.console = ConsoleResponder(host, console, turns, examination, on: loop)
     }
 
     func bodyBound(_ request: HTTPRequest) -> EventLoopFuture<HTTPBodyBound> {
         if isForConsole(request) { return loop.makeSucceededFuture(console.bodyBound(request)) }
-        let small = HTTPBodyBound(sizeMax: AdminSite.bodySizeMax)
+        let small = HTTPBodyBound(sizeMax: AdminResponder.bodySizeMax)
         let isRestore = commandName(request.path).flatMap { AdminCommand(named: $0) } == .restore
         guard isRestore, request.method == .POST else { return loop.makeSucceededFuture(small) }
         // If the client may not restore a snapshot, or not now, or not on this server, its body is
@@ -47,7 +47,7 @@ final class AdminSite: HTTPSite {
             let refusal =
                 authorize(request) ?? gate.value.refusalOfNextRestore(Clock.now())
                 ?? host.value.replica.refusalOfRestore
-            guard let refusal else { return HTTPBodyBound(sizeMax: AdminSite.snapshotSizeMax) }
+            guard let refusal else { return HTTPBodyBound(sizeMax: AdminResponder.snapshotSizeMax) }
             countRestore(refusal)
             return HTTPBodyBound(
                 sizeMax: 0, refusal: HTTPResponse(refusal, to: AdminCommand.restore.name))
@@ -95,7 +95,7 @@ final class AdminSite: HTTPSite {
 
     /// Whether a request is for the console, unless the commands have its path.
     private func isForConsole(_ request: HTTPRequest) -> Bool {
-        ConsoleSite.owns(request) && settings.commandURL != ConsoleSite.path
+        ConsoleResponder.owns(request) && settings.commandURL != ConsoleResponder.path
     }
 
     /// Tells the other servers about the long work that an administrator has ordered.
@@ -121,7 +121,7 @@ final class AdminSite: HTTPSite {
         if withProbes {
             links += ["console", "livez", "readyz"].map { "<a href=\"/\($0)\">\($0)</a>\n<br/>\n" }
         }
-        return HTTPResponse(.ok, AdminSite.html, links.joined())
+        return HTTPResponse(.ok, AdminResponder.html, links.joined())
     }
 
     // MARK: Commands, on the replica's loop

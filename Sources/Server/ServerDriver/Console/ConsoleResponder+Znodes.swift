@@ -6,7 +6,7 @@ import ServerCore
 
 // Single znodes, their children, and the search for names.
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// Answers `/data/znode?path=/a&after=NAME&count=200`.
     func znode(
         _ request: HTTPRequest, _ caller: Caller
@@ -83,7 +83,7 @@ extension ConsoleSite {
         _ request: HTTPRequest, _ caller: Caller
     ) async throws(ConsoleRefusal) -> JSONValue {
         let text = request.query["text"] ?? ""
-        guard !text.isEmpty, text.utf8.count <= ConsoleSite.textMax else {
+        guard !text.isEmpty, text.utf8.count <= ConsoleResponder.textMax else {
             throw ConsoleRefusal(400, "text is a part of a name, with at most 1000 bytes.")
         }
         let held = caller.identities
@@ -103,8 +103,8 @@ extension ConsoleSite {
             id = next
             found += slice.found
             lookedAt += slice.lookedAt
-            guard !slice.isLast, lookedAt < ConsoleSite.lookedAtMax,
-                found.count < ConsoleSite.foundMax
+            guard !slice.isLast, lookedAt < ConsoleResponder.lookedAtMax,
+                found.count < ConsoleResponder.foundMax
             else {
                 return .object([
                     JSONValue.Field("found", .list(found.map { .string($0.description) })),

@@ -4,7 +4,7 @@ import NIOHTTP1
 import ServerCore
 
 /// Serves `/metrics` for Prometheus, with the metric names of Apache ZooKeeper.
-final class MetricsSite: HTTPSite {
+final class MetricsResponder: HTTPResponder {
     private let loop: any EventLoop
     private let turns: ServerTurns
     private let host: NIOLoopBound<ReplicaHost>

@@ -6,7 +6,7 @@ import ServerCore
 
 // Who uses the ensemble: each server tells what its own clients do, and this one adds it up.
 
-extension ConsoleSite {
+extension ConsoleResponder {
     /// Answers `/data/top?by=client`.
     func top(
         _ request: HTTPRequest, _ caller: Caller
@@ -90,7 +90,7 @@ extension ConsoleSite {
                 guard let session = SessionID(named: name), let address = addresses[session] else {
                     return name
                 }
-                return view == .connection ? address : ConsoleSite.host(of: address)
+                return view == .connection ? address : ConsoleResponder.host(of: address)
             }
         }
     }
