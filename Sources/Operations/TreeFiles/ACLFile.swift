@@ -1,6 +1,7 @@
 internal import AviaryJute
 package import AviaryRecords
 internal import Configuration
+import Formats
 
 /// The text of an `@acl` file: a line `scheme:id:permissions` for each entry of the ACL.
 ///
@@ -21,7 +22,7 @@ package enum ACLFile {
     package static func text(of acl: [ACL]) -> String {
         acl.map { entry in
             let identity = [entry.identity.scheme, entry.identity.id].map { part in
-                part.description.unicodeScalars.map(PercentText.text).joined()
+                part.description.unicodeScalars.map(PercentCoding.escapeControl).joined()
             }
             return "\(identity[0]):\(identity[1]):\(text(of: entry.permissions))\n"
         }.joined()
@@ -59,8 +60,8 @@ package enum ACLFile {
             first != last
         else { throw Mistake(text: "has the line \(line), which is not scheme:id:permissions") }
         let id = line[line.index(after: first)..<last]
-        guard let scheme = PercentText.bytes(of: line[..<first].utf8),
-            let id = PercentText.bytes(of: id.utf8)
+        guard let scheme = PercentCoding.decode(line[..<first].utf8),
+            let id = PercentCoding.decode(id.utf8)
         else { throw Mistake(text: "has the line \(line): write %25 for a %") }
         let identity = Identity(scheme: ByteString(scheme), id: ByteString(id))
         guard identity.scheme != "auth" else {

@@ -1,4 +1,5 @@
 package import AviaryJute
+import Formats
 
 /// The names that znodes have as files.
 ///
@@ -20,7 +21,7 @@ package enum ZnodeFileName {
                 part = ""
             }
             let isReserved = part.isEmpty && (unit == "." || unit == "@")
-            part += isReserved ? unit.utf8.map(PercentText.escape).joined() : unit
+            part += isReserved ? unit.utf8.map(PercentCoding.escape).joined() : unit
         }
         return path + part
     }
@@ -30,10 +31,10 @@ package enum ZnodeFileName {
         let text = String(decoding: name.bytes, as: UTF8.self)
         guard text.utf8.elementsEqual(name.bytes) else {
             return name.bytes.map {
-                $0 < 0x80 ? PercentText.text(of: Unicode.Scalar($0)) : PercentText.escape($0)
+                $0 < 0x80 ? PercentCoding.escapeControl(Unicode.Scalar($0)) : PercentCoding.escape($0)
             }
         }
-        return text.unicodeScalars.map(PercentText.text)
+        return text.unicodeScalars.map(PercentCoding.escapeControl)
     }
 
     /// Returns the name of the znode for the relative path of its file; nil if no znode has such a
@@ -42,7 +43,7 @@ package enum ZnodeFileName {
         var bytes: [UInt8] = []
         for part in path.utf8.split(separator: UInt8(ascii: "/")) {
             let isContinued = part.last == UInt8(ascii: "%")
-            guard let more = PercentText.bytes(of: isContinued ? part.dropLast() : part) else {
+            guard let more = PercentCoding.decode(isContinued ? part.dropLast() : part) else {
                 return nil
             }
             bytes += more

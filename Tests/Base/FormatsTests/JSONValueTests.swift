@@ -16,3 +16,10 @@ import Testing
     #expect(read["none"] is NSNull)
     #expect((read["list"] as? [NSNumber])?.map(\.doubleValue) == [-3, 1, 2.5, -0.05])
 }
+
+@Test func `each style has its own escapes`() {
+    let value = JSONValue.string("\t\r\u{1b}\u{7f}")
+    #expect(value.text == #""\t\u000d\u001b"# + "\u{7f}\"")
+    #expect(value.text(.log) == #""\u0009\u000d\u001b\u007f""#)
+    #expect(value.text(.apache) == #""\t\r\u001B"# + "\u{7f}\"")
+}

@@ -104,7 +104,7 @@ struct ConsoleCommand: ParsableCommand {
 
     /// Returns a page that leads to the console, which takes the credential out of its address.
     static func page(to address: String, as credential: String?) -> String {
-        let login = credential.map { "#login=\(encoded($0))" } ?? ""
+        let login = credential.map { "#login=\(PercentCoding.encode($0))" } ?? ""
         // In a script, a text may not contain the end of the script.
         let target = JSONValue.string(address + login).text
             .split(separator: "<", omittingEmptySubsequences: false).joined(separator: "\\u003c")
@@ -116,16 +116,5 @@ struct ConsoleCommand: ParsableCommand {
             <script>location.replace(\(target))</script>
 
             """
-    }
-
-    /// Returns a text as a part of an address: everything except letters and digits is encoded.
-    private static func encoded(_ text: String) -> String {
-        text.utf8.map { byte in
-            let character = Character(UnicodeScalar(byte))
-            guard !character.isASCII || !(character.isLetter || character.isNumber) else {
-                return String(character)
-            }
-            return "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
-        }.joined()
     }
 }

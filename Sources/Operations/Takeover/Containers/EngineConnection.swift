@@ -57,12 +57,7 @@ struct EngineConnection {
 
     /// Returns the content of a file in a container; nil if there is none, or if it is too large.
     func file(_ path: String, in container: String) throws(LauncherError) -> [UInt8]? {
-        let name = path.utf8.reduce(into: "") { text, byte in
-            let letter = Character(UnicodeScalar(byte))
-            let isPlain =
-                letter.isASCII && (letter.isLetter || letter.isNumber || "/._-".contains(letter))
-            text += isPlain ? String(letter) : "%\(byte < 16 ? "0" : "")\(String(byte, radix: 16))"
-        }
+        let name = PercentCoding.encode(path, keeping: "/._-")
         let head =
             "GET /containers/\(container)/archive?path=\(name) HTTP/1.0\r\nHost: docker\r\n\r\n"
         let answer = try exchange(Array(head.utf8), answerMax: EngineConnection.fileMax)

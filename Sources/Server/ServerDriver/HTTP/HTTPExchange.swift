@@ -1,4 +1,5 @@
 import Certificates
+import Formats
 import NIOCore
 import NIOHTTP1
 
@@ -30,7 +31,7 @@ struct HTTPRequest: Sendable {
         self.headers = head.headers
         let parts = head.uri.split(
             separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
-        self.path = HTTPRequest.decoded(parts.first ?? "/")
+        self.path = PercentCoding.decodeLeniently(parts.first ?? "/")
         var parameters: [(name: String, value: String)] = []
         if parts.count == 2 {
             for pair in parts[1].split(separator: "&") {
@@ -38,7 +39,7 @@ struct HTTPRequest: Sendable {
                     separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 // Browsers and HTTP libraries write a space as a plus sign here.
                 let texts = sides.map { side in
-                    HTTPRequest.decoded(String(side.map { $0 == "+" ? " " : $0 }))
+                    PercentCoding.decodeLeniently(String(side.map { $0 == "+" ? " " : $0 }))
                 }
                 parameters.append((texts[0], texts.count == 2 ? texts[1] : ""))
             }
@@ -67,24 +68,6 @@ struct HTTPRequest: Sendable {
     func values(of name: String) -> Set<String>? {
         let values = parameters.filter { $0.name == name }.map(\.value)
         return values.isEmpty ? nil : Set(values)
-    }
-
-    private static func decoded(_ text: some StringProtocol) -> String {
-        guard text.utf8.contains(UInt8(ascii: "%")) else { return String(text) }
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            let digits = String(decoding: rest.prefix(2), as: UTF8.self)
-            if byte == UInt8(ascii: "%"), digits.utf8.count == 2,
-                digits.allSatisfy(\.isHexDigit), let value = UInt8(digits, radix: 16)
-            {
-                bytes.append(value)
-                rest = rest.dropFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
     }
 }
 
