@@ -109,7 +109,9 @@ let package = Package(
         // Znodes, watches, ACLs and quotas
         module("Server/Tree", ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum"]),
         // The transaction log, snapshots and recovery
-        module("Server/Storage", ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum"]),
+        module(
+            "Server/Storage",
+            ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum", "CZlib"]),
         // Elections and the order of transactions, as state machines without I/O
         module("Server/Quorum", ["AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration"]),
         // All decisions of a server
@@ -117,14 +119,14 @@ let package = Package(
             "Server/ServerCore",
             [
                 "AviaryDigestMD5", "AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration",
-                "Crypto", "DequeModule", "Quorum", "Storage", "Tree",
+                "Crypto", "DequeModule", "Formats", "Quorum", "Storage", "Tree",
             ]),
         // Keys, certificates and TLS, for servers and clients
         module(
             "Server/Certificates",
             [
                 "AviaryRecords", "Configuration", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "X509",
+                "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "SystemCalls", "X509",
             ]),
         // The console's page, which only C can put into the program
         module(
@@ -139,7 +141,7 @@ let package = Package(
             "Server/ServerDriver",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "CChecksum",
-                "Certificates", "Configuration", "ConsolePage", "Crypto", "Formats",
+                "Certificates", "Configuration", "ConsolePage", "Crypto", "Formats", "Messages",
                 "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
                 "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
             ]),
@@ -253,7 +255,7 @@ let package = Package(
             "CommandLine/InteractiveShell",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "Storage",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "Storage", "SystemCalls",
             ]),
         // The subcommands of the program
         module(
@@ -290,14 +292,14 @@ let package = Package(
                 "AviaryJute", "AviaryRecords", "Configuration", "Quorum", "ServerCore",
                 "Simulation", "Specs", "Storage", "YAML",
             ]),
-        program("Testing/simulate", ["AviaryMutants", "Simulation", "Storage"]),
-        program("Testing/fuzz", ["Fuzzing"]),
+        program("Testing/simulate", ["AviaryMutants", "Simulation", "Storage", "SystemCalls"]),
+        program("Testing/fuzz", ["Fuzzing", "SystemCalls"]),
 
         // MARK: Tests, in the same groups
 
         // Rules for the sources themselves, such as the order of these targets
         .testTarget(name: "TidyTests", exclude: ["Interface.txt"]),
-        tests("Base/FormatsTests", ["EnsemblePlan"]),
+        tests("Base/FormatsTests", ["EnsemblePlan", "Formats"]),
         tests("Base/JuteTests", ["AviaryJute"]),
         tests("Base/RecordsTests", ["AviaryJute", "AviaryRecords"]),
         tests("Base/YAMLTests", ["YAML"]),
@@ -335,8 +337,8 @@ let package = Package(
         tests(
             "Server/ServerCoreTests",
             [
-                "AviaryDigestMD5", "AviaryJute", "AviaryRecords", "Configuration", "Quorum",
-                "ServerCore", "Simulation", "Storage", "Tree",
+                "AviaryDigestMD5", "AviaryJute", "AviaryRecords", "Configuration", "Formats",
+                "Quorum", "ServerCore", "Simulation", "Storage", "Tree",
             ]),
         tests(
             "Server/ServerDriverTests",
@@ -370,9 +372,9 @@ let package = Package(
         tests(
             "CommandLine/CommandsTests",
             [
-                "ArgumentParser", "AviaryRecords", "Commands", "EnsembleDoctor", "EnsemblePlan",
-                "Ensembles", "Faults", "Runtimes", "ServerCore", "ServerHosts", "ServerProbes",
-                "Specs", "Storage",
+                "ArgumentParser", "AviaryRecords", "Commands", "Configuration", "EnsembleDoctor",
+                "EnsemblePlan", "Ensembles", "Faults", "Runtimes", "ServerCore", "ServerDriver",
+                "ServerHosts", "ServerProbes", "Specs", "Storage",
             ]),
         tests(
             "CommandLine/InteractiveShellTests",

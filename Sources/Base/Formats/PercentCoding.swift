@@ -37,7 +37,9 @@ package enum PercentCoding {
         var rest = Array(text)[...]
         while var byte = rest.popFirst() {
             if byte == UInt8(ascii: "%") {
-                let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+                let digits = rest.prefix(2).compactMap {
+                    Character(Unicode.Scalar($0)).hexDigitValue
+                }
                 if digits.count == 2 {
                     byte = UInt8(digits[0] << 4 | digits[1])
                     rest = rest.dropFirst(2)

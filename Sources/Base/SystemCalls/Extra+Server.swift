@@ -90,7 +90,8 @@ extension StreamSocket {
             let flags = CInt(MSG_NOSIGNAL)
         #endif
         return max(
-            0, unsafe bytes.withUnsafeBytes { unsafe send(socket, $0.baseAddress, $0.count, flags) })
+            0, unsafe bytes.withUnsafeBytes { unsafe send(socket, $0.baseAddress, $0.count, flags) }
+        )
     }
 
     /// Lets an IPv6 socket have its port for IPv4 too, whatever the system's default is.
@@ -148,7 +149,10 @@ package enum OwnMachine {
         var names = utsname()
         unsafe uname(&names)
         func field<Tuple>(_ tuple: Tuple) -> String {
-            text(unsafe withUnsafeBytes(of: tuple) { unsafe $0.map { CChar(truncatingIfNeeded: $0) } })
+            text(
+                unsafe withUnsafeBytes(of: tuple) {
+                    unsafe $0.map { CChar(truncatingIfNeeded: $0) }
+                })
         }
         return (
             field(names.nodename), field(names.sysname), field(names.release), field(names.machine)

@@ -1,6 +1,6 @@
 internal import AviaryJute
 package import AviaryRecords
-package import EnsemblePlan
+import EnsemblePlan
 package import Formats
 
 /// A difference between a folder and an ensemble, as what an import does about it.

@@ -31,7 +31,8 @@ package enum ZnodeFileName {
         let text = String(decoding: name.bytes, as: UTF8.self)
         guard text.utf8.elementsEqual(name.bytes) else {
             return name.bytes.map {
-                $0 < 0x80 ? PercentCoding.escapeControl(Unicode.Scalar($0)) : PercentCoding.escape($0)
+                $0 < 0x80
+                    ? PercentCoding.escapeControl(Unicode.Scalar($0)) : PercentCoding.escape($0)
             }
         }
         return text.unicodeScalars.map(PercentCoding.escapeControl)

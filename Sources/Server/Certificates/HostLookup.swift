@@ -17,10 +17,13 @@ struct HostLookup: Sendable {
     /// Its calls block, so they run on separate threads.
     static let system = HostLookup(
         addresses: { host in
-            (try? await NIOThreadPool.singleton.runIfActive { NetworkAddress.resolve(host, 0).map(\.host) }) ?? []
+            (try? await NIOThreadPool.singleton.runIfActive {
+                NetworkAddress.resolve(host, 0).map(\.host)
+            }) ?? []
         },
         name: { address in
-            (try? await NIOThreadPool.singleton.runIfActive { address.networkAddress.lookUpName() }) ?? nil
+            (try? await NIOThreadPool.singleton.runIfActive { address.networkAddress.lookUpName() })
+                ?? nil
         })
 
     /// Whether one of the names leads to the address.

@@ -5,7 +5,8 @@ extension SocketAddress {
     /// The address for system calls that NIO does not make.
     package var networkAddress: NetworkAddress {
         unsafe withSockAddr { start, size in
-            NetworkAddress(systemFormat: unsafe Array(UnsafeRawBufferPointer(start: start, count: size)))
+            NetworkAddress(
+                systemFormat: unsafe Array(UnsafeRawBufferPointer(start: start, count: size)))
         }
     }
 

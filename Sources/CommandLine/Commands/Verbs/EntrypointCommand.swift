@@ -1,7 +1,7 @@
 import ArgumentParser
-import ServerDriver
-import InteractiveShell
 import ContainerImage
+import InteractiveShell
+import ServerDriver
 import Storage
 
 #if canImport(Darwin)

@@ -105,7 +105,9 @@ final class TerminalInput: LineInput {
     }
 }
 
-private func show(_ text: String) { try? Descriptor.write(Array(text.utf8), to: Descriptor.standardOutput) }
+private func show(_ text: String) {
+    try? Descriptor.write(Array(text.utf8), to: Descriptor.standardOutput)
+}
 
 /// Reads bytes from stdin on a thread that may block.
 ///

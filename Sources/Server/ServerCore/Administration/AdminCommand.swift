@@ -1,6 +1,6 @@
 // The commands of the AdminServer, with the names and aliases of Apache ZooKeeper. Only `top` is ours.
 
-import Formats
+package import Formats
 
 /// A command of the AdminServer.
 package enum AdminCommand: String, CaseIterable, Sendable {

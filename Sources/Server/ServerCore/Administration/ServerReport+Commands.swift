@@ -18,7 +18,9 @@ extension ServerReport {
                 + one("logdir_size", .number(sizes.log))
         case .environment:
             return one("zookeeper.version", .string(settings.description.version))
-                + settings.description.environment.map { JSONValue.Field($0.key, .string($0.value)) }
+                + settings.description.environment.map {
+                    JSONValue.Field($0.key, .string($0.value))
+                }
         case .getTraceMask: return one("tracemask", .number(statistics.traceMask))
         case .hash: return one("digests", .list(digests.map(\.value)))
         case .initialConfiguration:

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Formats
 import Quorum
 import Tree
 

@@ -1,6 +1,5 @@
 import AviaryRecords
 import Configuration
-import EnsemblePlan
 import Formats
 import Messages
 import ServerCore

@@ -20,7 +20,8 @@ extension ConsoleResponder {
             throw ConsoleRefusal(
                 403, "This console changes nothing. To allow it: aviary.console.changes=true.")
         }
-        guard let body = request.json, let change = ZnodeChange(body, dataMax: ConsoleResponder.dataMax)
+        guard let body = request.json,
+            let change = ZnodeChange(body, dataMax: ConsoleResponder.dataMax)
         else {
             throw ConsoleRefusal(
                 400,

@@ -163,7 +163,8 @@ final class AdminResponder: HTTPResponder {
             let identities = command == .top ? identities(of: request) : []
             let parameters =
                 command.takesBody
-                ? AdminCommand.parameters(ofBody: String(buffer: request.body)) ?? [:] : request.query
+                ? AdminCommand.parameters(ofBody: String(buffer: request.body)) ?? [:]
+                : request.query
             return .answer(
                 host.replica.administer(
                     command, parameters, isAdministrator: isAdministrator, identities: identities,

@@ -44,7 +44,9 @@ final class HTTPListener: Sendable {
         return bind("::", port).flatMapError { [self] error in
             // If the port is in use, a second attempt does not help. If the machine has no IPv6,
             // IPv4 is enough.
-            if (error as? IOError)?.errnoCode == SystemError.addressInUse.number { return loop.makeFailedFuture(error) }
+            if (error as? IOError)?.errnoCode == SystemError.addressInUse.number {
+                return loop.makeFailedFuture(error)
+            }
             return bind("0.0.0.0", port)
         }
     }

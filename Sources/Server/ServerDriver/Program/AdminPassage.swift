@@ -63,7 +63,8 @@ package enum AdminPassage {
         typealias InboundIn = ByteBuffer
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            try? Descriptor.write(Array(buffer: unwrapInboundIn(data)), to: Descriptor.standardOutput)
+            try? Descriptor.write(
+                Array(buffer: unwrapInboundIn(data)), to: Descriptor.standardOutput)
         }
 
         func errorCaught(context: ChannelHandlerContext, error: any Error) {

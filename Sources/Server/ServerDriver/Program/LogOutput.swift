@@ -91,7 +91,8 @@ final class LogOutput: Sendable, Equatable {
         var rest = bytes
         while !rest.isEmpty {
             guard Descriptor.hasRoom(descriptor, waiting: waits) else { return rest }
-            guard let count = try? Descriptor.writeSome(rest.prefix(size), to: descriptor), count > 0
+            guard let count = try? Descriptor.writeSome(rest.prefix(size), to: descriptor),
+                count > 0
             else { return [] }
             rest = rest.dropFirst(count)
         }

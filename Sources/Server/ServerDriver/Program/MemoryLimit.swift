@@ -1,5 +1,6 @@
 import NIOCore
 import Storage
+import SystemCalls
 
 /// The memory limit of the process, at which the kernel kills it.
 ///
@@ -14,7 +15,7 @@ enum MemoryLimit {
         let limits = files(of: KernelFile.lines("/proc/self/cgroup")).compactMap {
             KernelFile.lines($0).first.flatMap { Int64($0) }
         }
-        return limits.min().flatMap { $0 < ServerProcess.memorySize ? $0 : nil }
+        return limits.min().flatMap { $0 < OwnMachine.memorySize ? $0 : nil }
     }()
 
     /// Returns a fraction of the limit, but not more than `most`.

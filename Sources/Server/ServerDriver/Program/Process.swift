@@ -19,7 +19,9 @@ enum ServerProcess {
     /// The launcher could write it itself, but it may be killed between the start and that moment.
     static func announce() {
         takeFile()
-        guard let descriptor = ProcessEnvironment["AVIARY_PID_FD"].flatMap({ CInt($0) }) else { return }
+        guard let descriptor = ProcessEnvironment["AVIARY_PID_FD"].flatMap({ CInt($0) }) else {
+            return
+        }
         ProcessEnvironment["AVIARY_PID_FD"] = nil
         Descriptor.writeOnce(Array("\(OwnProcess.id)\n".utf8), to: descriptor, at: 0)
     }

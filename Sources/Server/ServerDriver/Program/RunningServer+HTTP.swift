@@ -68,7 +68,8 @@ extension RunningServer {
                 watch(security.context, "Prometheus", host.loop)
                 isPlainOpen = security.takesPlain
                 open(
-                    HTTPListener(on: loop, responder, idleTimeout: .seconds(60), security: security),
+                    HTTPListener(
+                        on: loop, responder, idleTimeout: .seconds(60), security: security),
                     metrics.address, port, name + " with TLS",
                     keys: "choose another metricsProvider.httpsPort")
             }
@@ -78,7 +79,8 @@ extension RunningServer {
         }
         guard metrics.hasPlainPort, !isPlainOpen else { return }
         open(
-            HTTPListener(on: loop, responder, idleTimeout: .seconds(60)), metrics.address, metrics.port,
+            HTTPListener(on: loop, responder, idleTimeout: .seconds(60)), metrics.address,
+            metrics.port,
             name, keys: "choose another metricsProvider.httpPort")
     }
 

@@ -52,7 +52,8 @@ package struct ServerLog: Sendable {
         }
         let word = ServerLog.label(level).trimmingSuffix
         return "{\"time\":\"\(date)T\(clock).\(fraction)Z\",\"level\":\"\(word)\",\"server\":"
-            + JSONValue.string(name).text(.log) + ",\"message\":" + JSONValue.string(message).text(.log) + "}\n"
+            + JSONValue.string(name).text(.log) + ",\"message\":"
+            + JSONValue.string(message).text(.log) + "}\n"
     }
 
     private static func label(_ level: LogLevel) -> String {

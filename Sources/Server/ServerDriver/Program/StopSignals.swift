@@ -7,7 +7,9 @@ final class StopSignals {
 
     /// Calls `stop` at the first of these signals, on another thread.
     init(_ stop: @escaping @Sendable () -> Void) {
-        self.sources = SignalSources.start([Signal.terminate, .interrupt].map(\.number)) { _ in stop() }
+        self.sources = SignalSources.start([Signal.terminate, .interrupt].map(\.number)) { _ in
+            stop()
+        }
     }
 
     /// Stops handling the signals.

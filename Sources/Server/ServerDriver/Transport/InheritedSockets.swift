@@ -83,6 +83,8 @@ final class InheritedSockets {
 
     /// Closes a socket, because the server does not use its port any more.
     func release(_ purpose: Purpose) {
-        if let descriptor = descriptors.removeValue(forKey: purpose) { Descriptor.close(descriptor) }
+        if let descriptor = descriptors.removeValue(forKey: purpose) {
+            Descriptor.close(descriptor)
+        }
     }
 }

@@ -6,8 +6,6 @@ import NIOCore
 import ServerProbes
 import SystemCalls
 
-import SystemCalls
-
 /// A port that no other program can open until this claim ends.
 ///
 /// Clients are refused meanwhile.
@@ -35,7 +33,8 @@ final class PortClaim {
         // As the server opens it later: for IPv6 and IPv4, or only for IPv4.
         for host in address.map({ [$0] }) ?? ["::", "0.0.0.0"] where port != 0 {
             guard
-                let place = try? SocketAddress.makeAddressResolvingHost(host, port: Int(port)).networkAddress,
+                let place = try? SocketAddress.makeAddressResolvingHost(host, port: Int(port))
+                    .networkAddress,
                 let descriptor = try? StreamSocket.open(for: place)
             else { continue }
             StreamSocket.set(.reuseAddress, true, on: descriptor)
