@@ -77,7 +77,7 @@ let package = Package(
         // Errors and messages in which proposed commands are values
         module("Base/Messages", []),
         // Files, sockets, processes, signals and clocks: the wrapper of the C library
-        module("Base/SystemCalls", []),
+        module("Base/SystemCalls", ["CReaper"]),
 
         // MARK: Client: the library for applications
 
@@ -192,12 +192,19 @@ let package = Package(
 
         // MARK: Operations: what operators do with an ensemble
 
-        // The entrypoint of the container image: from environment variables to one server
+        // Commands of the user that run under a guard, and end with their lock
+        module(
+            "Operations/GuardedCommands",
+            [
+                "AviaryClient", "AviaryRecipes", "AviaryRecords", "Messages", "ServerDriver",
+                "ServerHosts", "Storage", "SystemCalls",
+            ]),
+        // The container image: its entrypoint, from environment variables to one server, and its tools
         module(
             "Operations/ContainerImage",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "Messages", "ServerHosts",
-                "ServerProbes", "Specs", "SystemCalls",
+                "AviaryJute", "AviaryRecords", "Configuration", "Messages", "ServerDriver",
+                "ServerHosts", "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // Specs from the configuration files of Apache ZooKeeper, or from a running ensemble
         module(
@@ -222,16 +229,21 @@ let package = Package(
                 "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
                 "SystemCalls", "Tree",
             ]),
-        // Subtrees as files: export, comparison and import
+        // Subtrees as files: export, comparison and import; and the changes of a subtree
         module(
             "Operations/TreeFiles",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "DataHistory",
-                "EnsemblePlan", "Formats", "Messages", "ServerHosts", "ServerProbes", "Specs",
-                "Storage", "SystemCalls",
+                "EnsemblePlan", "Formats", "GuardedCommands", "Messages", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
-        // Servers that fail by plan, for `aviary test --chaos`
-        module("Operations/Faults", ["AviaryRecords", "NIOCore", "NIOPosix", "ServerHosts"]),
+        // The temporary ensemble of `aviary test`, and the faults of `--chaos`
+        module(
+            "Operations/Faults",
+            [
+                "AviaryRecords", "Ensembles", "GuardedCommands", "Messages", "NIOCore", "NIOPosix",
+                "ServerHosts", "Specs", "Storage", "SystemCalls",
+            ]),
         // Files for other tools: Docker Compose, Kubernetes and systemd
         module(
             "Operations/Manifests",

@@ -1,6 +1,8 @@
 package import ArgumentParser
 import Configuration
+import ContainerImage
 import Formats
+import GuardedCommands
 import ServerDriver
 import ServerProbes
 import Specs
@@ -89,7 +91,7 @@ package struct AviaryCommand: AsyncParsableCommand {
         for descriptor in 0..<CInt(3) where fcntl(descriptor, F_GETFD) < 0 {
             _ = Platform.open("/dev/null", O_RDONLY, 0)
         }
-        _ = Container.preparedAsRoot
+        _ = EntrypointCommand.preparedAsRoot
     }
 
     /// Runs the verb of this process's command line.

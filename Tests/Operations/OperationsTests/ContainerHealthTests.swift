@@ -28,7 +28,7 @@ private let ownFile = "dataDir=/d\nclientPort=2199\n"
 func `the arguments of the running server show which zoo.cfg it uses`(line: String) throws {
     for lines in [[1: line], [1: "sh -c start.sh", 7: "tail -f /dev/null", 12: line]] {
         let files = processes(lines, files: ["/x/my.cfg": ownFile])
-        let running = try ContainerPlanner.running(in: situation(files: files), verbs: [])
+        let running = try ContainerPlanner.running(in: situation(files: files))
         #expect(running?.health == .words(host: "localhost", port: 2199))
         // 'zkServer.sh status' asks this server.
         let status = try plan(words: ["zkServer.sh", "status"], files: files)

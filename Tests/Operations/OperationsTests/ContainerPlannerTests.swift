@@ -241,8 +241,8 @@ func `several forms of arguments start a server`(words: [String]) throws {
     #expect(
         try plan(words: ["zkCli.sh", "-server", "a:1", "ls", "/"]).action
             == .shell(["-server", "a:1", "ls", "/"]))
-    #expect(try plan(words: ["status", "--json"]).action == .verb(["status", "--json"]))
-    #expect(try plan(words: ["aviary", "cli"]).action == .verb(["cli"]))
+    #expect(try plan(words: ["status", "--json"]).action == .subcommand(["status", "--json"]))
+    #expect(try plan(words: ["aviary", "cli"]).action == .subcommand(["cli"]))
     #expect(try plan(words: ["sh", "-c", "ls"]).action == .execute(["sh", "-c", "ls"]))
     #expect(
         try plan(words: ["zkServer.sh", "start"]).action == .start(configuration: "/conf/zoo.cfg"))

@@ -27,7 +27,7 @@ func plan(
 ) throws -> ContainerPlan {
     try ContainerPlanner.plan(
         situation(variables, words: words, host: host, files: files, folders: folders),
-        verbs: ["cli", "status"])
+        subcommands: ["cli", "status"])
 }
 
 /// Returns the messages for an invalid container.
@@ -40,7 +40,7 @@ func complaints(
             situation(variables, words: words, host: host, files: files))
         return ""
     } catch {
-        return error.messages.joined(separator: "\n")
+        return error.messages.map(\.plainText).joined(separator: "\n")
     }
 }
 

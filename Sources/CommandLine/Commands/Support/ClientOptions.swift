@@ -2,12 +2,13 @@ import ArgumentParser
 import AviaryClient
 import AviaryRecords
 import Ensembles
+import GuardedCommands
 import InteractiveShell
 import Messages
 import Specs
 
-/// The ensemble that a verb is a client of, and the user that it is there.
-struct ClientOptions: ParsableArguments {
+/// The ensemble that a subcommand is a client of, and the user that it is there.
+struct ClientOptions: ParsableArguments, SessionSource {
     @Option(
         name: [
             .customLong("server"), .customLong("server", withSingleDash: true), .customShort("s"),
@@ -54,14 +55,15 @@ struct ClientOptions: ParsableArguments {
         guard !running.isEmpty else {
             throw LauncherError(
                 .unreachable,
-                "\(folder.name) is stopped. Start it: 'aviary up --ensemble \(folder.name)'")
+                "\(folder.name) is stopped. Start it: '\(run: .up, "--ensemble", folder.name)'")
         }
-        let places = try settings().tls == nil ? running : folder.secured(running)
-        return try ConnectString(places.joined(separator: ","))
+        let all = try settings(warn: { _ in }).tls == nil ? running : folder.secured(running)
+        return try ConnectString(all.joined(separator: ","))
     }
 
-    /// Returns the settings for TLS and the login.
-    private func settings(warn: (String) -> Void = { _ in }) throws -> ZooKeeperClient.Options {
+    func settings() throws -> ZooKeeperClient.Options { try settings(warn: Program.note) }
+
+    private func settings(warn: (String) -> Void) throws -> ZooKeeperClient.Options {
         do throws(ZooKeeperError) {
             return try Shell.clientOptions(file: clientConfiguration, warn: warn)
         } catch {
@@ -69,91 +71,8 @@ struct ClientOptions: ParsableArguments {
         }
     }
 
-    /// Returns the user of the credential, in the form of the scheme `digest`.
     func authentication() throws -> [UInt8]? {
         try credential.map { Array(try ChangeOptions.authentication(in: $0).utf8) }
-    }
-
-    /// Opens a session, and waits until a server serves it, or until the verb should stop.
-    ///
-    /// This replaces what `stop` calls. With `needsChroot`, the znode that the addresses name must exist.
-    func connect(
-        _ addresses: ConnectString, timeout: Int32 = 30_000, _ stop: StopSign? = nil,
-        needsChroot: Bool = true, onEvent: (@Sendable (ClientEvent) -> Void)? = nil
-    ) async throws -> ZooKeeperClient {
-        let user = try authentication()
-        var settings = try settings(warn: Program.note)
-        settings.sessionTimeout = .milliseconds(timeout)
-        let client: ZooKeeperClient
-        do throws(ZooKeeperError) {
-            client = try ZooKeeperClient(addresses, options: settings, onEvent: onEvent)
-        } catch {
-            throw LauncherError(.misused, error.message)
-        }
-        let attempt = Task { () -> ZooKeeperError? in
-            do throws(ZooKeeperError) {
-                try await client.waitUntilConnected(patience: .seconds(5))
-                if let user { try await client.addAuth(scheme: "digest", auth: user) }
-                return nil
-            } catch {
-                return error
-            }
-        }
-        stop?.call { attempt.cancel() }
-        if let error = await attempt.value {
-            await client.close()
-            throw ClientOptions.complaint(error, addresses)
-        }
-        guard needsChroot else { return client }
-        let check = Task { await ClientOptions.missingChroot(of: addresses, client) }
-        stop?.call { check.cancel() }
-        if let complaint = await check.value {
-            await client.close()
-            throw complaint
-        }
-        return client
-    }
-
-    /// Returns a complaint if the znode that the addresses name does not exist.
-    ///
-    /// All requests would fail, and their errors name other znodes.
-    static func missingChroot(
-        of addresses: ConnectString, _ client: ZooKeeperClient
-    ) async -> LauncherError? {
-        guard addresses.chroot != .none else { return nil }
-        do throws(ZooKeeperError) {
-            // A server that lags behind may not know the znode yet.
-            try await client.sync(.root)
-            guard try await client.exists(.root) == nil else { return nil }
-        } catch {
-            if error.code == .cancelled { return LeasedCommand.interruption }
-            // The check only improves a message. The verb deals with errors of its own requests.
-            return nil
-        }
-        return LauncherError(addresses.missingChrootText)
-    }
-
-    /// Returns what a failed request means for the user.
-    static func complaint(_ error: ZooKeeperError, _ addresses: ConnectString) -> LauncherError {
-        let path = error.path.map { " \($0)" } ?? ""
-        switch error.code {
-        case .cancelled: return LeasedCommand.interruption
-        case .connectionLoss:
-            let cause = error.cause.map { " (\($0))" } ?? ""
-            return LauncherError(
-                .unreachable,
-                "no server answers at \(addresses)\(cause), or the ensemble has no majority. "
-                    + "'aviary status' shows the ensembles of this machine, and -server HOST:PORT "
-                    + "names others")
-        case .noAuth:
-            return LauncherError(
-                "the ACL of\(path) does not allow this. Name a user who may: --credential FILE")
-        case .authFailed:
-            return LauncherError("the servers refuse the user of --credential, or the login")
-        case .noNode: return LauncherError("there is no znode\(path)")
-        case .quotaExceeded: return LauncherError("the quota of\(path) is exceeded")
-        default: return LauncherError(error.description)
-        }
     }
 
     /// Returns the path that a user typed.
@@ -167,5 +86,29 @@ struct ClientOptions: ParsableArguments {
                 "\(word.isEmpty ? "''" : word) is not the path of a znode; it looks like \(sample)")
         }
         return path
+    }
+
+    /// Returns the znode for a name: one below `folder`, or the one that the user typed as a path.
+    static func path(_ name: String, in folder: String) throws -> Path {
+        if name.hasPrefix("/") { return try ClientOptions.path(name) }
+        let path = Path(folder + "/" + name)
+        guard path.isValid else {
+            throw ValidationError(
+                "\(name.isEmpty ? "''" : name) cannot be a name; write one like backup, or the path of "
+                    + "a znode like /app/lock")
+        }
+        return path
+    }
+}
+
+extension GuardContext {
+    /// This program, and its standard error.
+    static let own = GuardContext(program: { Program.path }, note: { Program.note($0) })
+}
+
+extension ValidationError {
+    /// The error for a missing command; `example` shows where it belongs.
+    static func missingCommand(_ example: Message) -> ValidationError {
+        ValidationError("write the command after --, as in: " + example.plainText)
     }
 }

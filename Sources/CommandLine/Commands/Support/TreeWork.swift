@@ -3,6 +3,7 @@
 import AviaryClient
 import AviaryRecords
 import Ensembles
+import GuardedCommands
 import Messages
 import Specs
 import TreeFiles
@@ -42,7 +43,7 @@ extension ClientOptions {
     }
 
     private static func explained(_ error: any Error, _ addresses: ConnectString) -> any Error {
-        if let error = error as? ZooKeeperError { return complaint(error, addresses) }
+        if let error = error as? ZooKeeperError { return LauncherError(error, at: addresses) }
         guard let unfinished = error as? Unfinished else { return error }
         let cause = explained(unfinished.cause, addresses)
         let complaint = LauncherError(forUser: cause) ?? LauncherError(String(describing: cause))

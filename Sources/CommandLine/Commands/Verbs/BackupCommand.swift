@@ -2,6 +2,7 @@ import ArgumentParser
 import Backups
 import Ensembles
 import Formats
+import GuardedCommands
 import Messages
 import ServerDriver
 import ServerHosts

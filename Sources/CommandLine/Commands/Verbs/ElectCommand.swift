@@ -1,8 +1,8 @@
 import ArgumentParser
-import AviaryRecipes
+import GuardedCommands
 import Messages
 
-/// The verb `aviary elect NAME -- COMMAND`.
+/// The subcommand `aviary elect NAME -- COMMAND`.
 struct ElectCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "elect",
@@ -28,73 +28,21 @@ struct ElectCommand: AsyncParsableCommand {
     @OptionGroup var client: ClientOptions
 
     private static let folder = "/aviary/elections"
-    /// A command that runs for so long has started well.
-    private static let longRun = Duration.seconds(10)
 
     func validate() throws {
-        _ = try LeasedCommand.path(name, in: ElectCommand.folder)
+        _ = try ClientOptions.path(name, in: ElectCommand.folder)
         guard !command.isEmpty else {
-            throw ValidationError(
-                "write the command after --, as in: aviary elect \(name) -- ./scheduler")
+            throw ValidationError.missingCommand("\(run: .elect, name, "--", "./scheduler")")
         }
     }
 
     func run() async throws {
         var code: Int32 = 0
-        try await Program.run { code = try await perform() }
+        try await Program.run {
+            code = try await LeasedCommand(command, client, .own).elect(
+                name, at: ClientOptions.path(name, in: ElectCommand.folder),
+                names: names.ofElections)
+        }
         if code != 0 { throw ExitCode(code) }
-    }
-
-    /// Leads again and again until a signal comes; returns the exit code.
-    private func perform() async throws -> Int32 {
-        let stop = StopSign()
-        let leased = LeasedCommand(
-            words: command, options: client, stop: stop, relay: SignalRelay(stop))
-        // At the start the addresses may be wrong. Later the ensemble comes back.
-        do { try await client.connect(client.addresses(), stop).close() } catch {
-            guard stop.isSet else { throw error }
-        }
-        var pause = 1
-        while !stop.isSet {
-            let begun = ContinuousClock.now
-            do {
-                let ending = try await lead(leased)
-                // This host cannot run the command, and another one should.
-                if let code = ending.code, [126, 127].contains(code) { return code }
-                if !stop.isSet { note(ending) }
-            } catch {
-                if stop.isSet { break }
-                guard let complaint = LauncherError(forUser: error), complaint.code == .unreachable
-                else {
-                    throw error
-                }
-                Program.note("aviary: \(complaint)")
-            }
-            if ContinuousClock.now - begun > ElectCommand.longRun { pause = 1 }
-            _ = await stop.wait(.seconds(pause))
-            pause = min(30, pause * 2)
-        }
-        return 0
-    }
-
-    private func lead(_ leased: LeasedCommand) async throws -> LeasedCommand.Ending {
-        let path = try LeasedCommand.path(name, in: ElectCommand.folder)
-        let (name, names) = (name, names.ofElections)
-        return try await leased.run { client in
-            let election = LeaderElection(
-                client, path, names: names, identity: LeasedCommand.identity)
-            do throws(RecipeError) { return try await election.lead() } catch {
-                throw LeasedCommand.complaint(error, "this host cannot take part in \(name)")
-            }
-        }
-    }
-
-    private func note(_ ending: LeasedCommand.Ending) {
-        if let loss = ending.loss {
-            Program.note("aviary: this host no longer leads \(name): \(loss.message)")
-        } else if let code = ending.code {
-            Program.note(
-                "aviary: the command ended with exit code \(code); the next host starts it")
-        }
     }
 }

@@ -1,23 +1,16 @@
 import ArgumentParser
 import ContainerImage
 import InteractiveShell
+import Messages
 import ServerDriver
-import Storage
+import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
-/// The verb `aviary entrypoint`, the entry point of the container image.
+/// The subcommand `aviary entrypoint`, the entry point of the container image.
 struct EntrypointCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "entrypoint", abstract: "Start a server, or another command, in a container.",
         discussion: """
-            aviary entrypoint [zkServer.sh start-foreground|status|version] | [zkCli.sh …] | [VERB …] | \
+            aviary entrypoint [zkServer.sh start-foreground|status|version] | [zkCli.sh …] | [SUBCOMMAND …] | \
             [COMMAND …]
 
             Without arguments it makes a zoo.cfg from environment variables and runs the server in \
@@ -28,90 +21,130 @@ struct EntrypointCommand: AsyncParsableCommand {
     @Argument(parsing: .captureForPassthrough, help: "The command to start. Default: a server.")
     var words: [String] = []
 
+    /// The prepared plan of a container's first process that runs as root; nil for any other
+    /// process.
+    ///
+    /// This must happen before any task is awaited. The first thread ends then, and an ended thread
+    /// keeps its rights: the system would still list this process as one of root, and protect it as
+    /// such.
+    static let preparedAsRoot: Result<ContainerPlan, any Error>? = {
+        guard let ownWords, Container.dropsRights else { return nil }
+        return Result { try prepare(ownWords) }
+    }()
+
+    /// The arguments after `aviary entrypoint`, however it was called; nil for another subcommand.
+    private static var ownWords: [String]? {
+        let words = Array(Program.arguments.dropFirst())
+        let name = Program.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+        if Container.scripts.contains(name) { return [name] + words }
+        return words.first == "entrypoint" ? Array(words.dropFirst()) : nil
+    }
+
+    private static func prepare(_ words: [String]) throws -> ContainerPlan {
+        let names = AviaryCommand.configuration.subcommands.compactMap {
+            $0.configuration.commandName
+        }
+        return try Container.prepare(words, subcommands: Set(names))
+    }
+
     func run() async throws {
         if words == ["--help"] || words == ["-h"] { throw CleanExit.helpRequest(self) }
-        var plan: ContainerPlan?
-        try Program.run(saying: complain) {
-            let found = try Container.preparedAsRoot?.get() ?? Container.prepare(words)
-            // A background server writes these notes to its own log.
-            if case .serve = found.action { show(found) }
-            plan = found
+        var shellWords: [String]?
+        do {
+            try Program.run(saying: complain) {
+                let plan = try Self.preparedAsRoot?.get() ?? Self.prepare(words)
+                if case .shell(let words) = plan.action { shellWords = words }
+                try perform(plan)
+            }
+        } catch let problems as ContainerProblems {
+            problems.messages.forEach(complain)
+            throw ExitCode(ExitStatus.inputIsWrong.rawValue)
         }
-        guard let plan else { return }
-        try await perform(plan)
+        guard let shellWords else { return }
+        let code = await Shell.run(arguments: shellWords, version: AviaryVersion.serverLine)
+        if code != 0 { throw ExitCode(code) }
     }
 
     /// Reports an error in the log format that the environment chose, so that log collectors can
     /// parse it.
-    private func complain(_ text: String) {
+    private func complain(_ message: Message) {
         let options = LogOptions.ofEnvironment()
-        guard options.isJSON else { return Program.note("aviary: \(text)") }
-        for line in text.split(separator: "\naviary: ") {
-            ServerProgram.complain(String(line), of: "entrypoint", options)
-        }
+        guard options.isJSON else { return Program.note("aviary: \(message)" as Message) }
+        ServerProgram.complain(Program.text(message), of: "entrypoint", options)
     }
 
-    /// Shows which settings came from where, in the format of the server's log.
-    private func show(_ plan: ContainerPlan) {
-        let options = LogOptions(plan.log)
-        let log = ServerLog(name: "entrypoint", options)
-        for line in plan.notes {
-            if options.isJSON { log.inform(line) } else { Program.show(line) }
-        }
-    }
-
-    private func perform(_ plan: ContainerPlan) async throws {
+    private func perform(_ plan: ContainerPlan) throws {
         switch plan.action {
         case .serve(let path): try serve(path, plan)
         case .start(let path), .restart(let path):
-            guard getpid() != 1 else {
-                show(plan)
-                return try serve(path, plan)
-            }
-            if case .restart = plan.action { BackgroundServer.stop() }
-            try Program.run(saying: complain) { try BackgroundServer.start(plan, path) }
-        case .stop: BackgroundServer.stop()
+            guard OwnProcess.id != 1 else { return try serve(path, plan) }
+            if case .restart = plan.action { stop() }
+            try start(path, plan)
+        case .stop: stop()
         case .purge(let count):
-            try Program.run(saying: complain) { try purge(plan.storage, keeping: count) }
+            for path in try Container.purge(plan, keeping: count) {
+                Program.show("Removing file: \(path)")
+            }
         case .showVersion:
             Program.show("Apache ZooKeeper, version \(AviaryVersion.serverLine)")
         case .showStatus(let path): try showStatus(path, plan)
-        case .shell(let words):
-            let code = await Shell.run(arguments: words, version: AviaryVersion.serverLine)
-            if code != 0 { throw ExitCode(code) }
-        case .verb(let words): try Container.execute([Program.path] + words)
-        case .execute(let words): try Container.execute(words)
+        case .shell: break  // `run` awaits it.
+        case .subcommand(let words): try execute([Program.path] + words)
+        case .execute(let words): try execute(words)
         }
     }
 
+    /// Shows which settings came from where, in the format of the server's log, and runs the server.
     private func serve(_ path: String, _ plan: ContainerPlan) throws {
-        for (name, value) in plan.variables { unsafe setenv(name, value, 1) }
-        let code = ServerProgram.run(
-            configurationPath: path, log: LogOptions(plan.log), isEnvironmentExplained: true)
-        // The server may fail because another user's server has left files that this user cannot
-        // write.
-        if code == 3 {
-            try Program.run(saying: complain) {
-                try ContainerRights.check(plan.storage, files: R_OK | W_OK)
-            }
+        let log = ServerLog(name: "entrypoint", plan.logOptions)
+        for line in plan.notes {
+            if plan.logOptions.isJSON { log.inform(line) } else { Program.show(line) }
         }
-        if code != 0 {
-            throw ExitCode(code == 2 ? ExitStatus.inputIsWrong.rawValue : code)
-        }
+        let code = try Container.serve(plan, path)
+        if code != 0 { throw ExitCode(code == 2 ? ExitStatus.inputIsWrong.rawValue : code) }
     }
 
-    /// Deletes old snapshots and logs as `zkCleanup.sh` does; a running server is not disturbed.
-    private func purge(_ storage: [String], keeping count: Int) throws {
-        guard let data = storage.first, let logs = storage.last else { return }
-        let removed = try Purge.run(
-            DataDirectories(data: data, dataLog: logs), keeping: count, in: POSIXFileSystem())
-        for path in removed { Program.show("Removing file: \(path)") }
+    private func execute(_ words: [String]) throws {
+        let error = Container.execute(words)
+        Program.note("aviary: \(words[0]): \(error)")
+        // Exit codes as in shells: 127 if the program is missing, 126 if it cannot be started.
+        throw ExitCode(error == .notFound ? 127 : 126)
     }
 
-    /// Prints the status as `zkServer.sh status` does; scripts search for the line `Mode:`.
-    private func showStatus(_ path: String, _ plan: ContainerPlan) throws {
+    // MARK: The words of zkServer.sh, which scripts search for
+
+    private func announce(_ path: String) {
         Program.note("ZooKeeper JMX disabled by user request")
         Program.note("Using config: \(path)")
+    }
+
+    private func start(_ path: String, _ plan: ContainerPlan) throws {
+        announce(path)
+        switch try BackgroundServer.start(plan, path, program: Program.path) {
+        case .started: return Program.show("Starting zookeeper ... STARTED")
+        case .alreadyRunning(let pid):
+            Program.show("Starting zookeeper ... already running as process \(pid).")
+        case .failed(let log):
+            Program.show("Starting zookeeper ... FAILED TO START")
+            if let log { Program.note("aviary: the log \(log) has the reason: cat \(log)") }
+        }
+        throw ExitCode(ExitStatus.failed.rawValue)
+    }
+
+    private func stop() {
+        let result =
+            switch BackgroundServer.stop() {
+            case .stopped: "STOPPED"
+            case .stillRunning: "STILL RUNNING"
+            case .noneRuns: "no zookeeper to stop (none runs)"
+            case .isFirstProcess:
+                "no zookeeper to stop ('docker stop' ends this container's server)"
+            }
+        Program.show("Stopping zookeeper ... \(result)")
+    }
+
+    private func showStatus(_ path: String, _ plan: ContainerPlan) throws {
+        announce(path)
         if case .words(let host, let port) = plan.health {
             Program.show("Client port found: \(port). Client address: \(host). Client SSL: false.")
         }
@@ -121,9 +154,4 @@ struct EntrypointCommand: AsyncParsableCommand {
         }
         Program.show("Mode: \(mode)")
     }
-}
-
-extension LogOptions {
-    /// Creates the options from the log settings of a container's environment.
-    init(_ log: ContainerPlan.Log) { self.init(level: log.level, format: log.format) }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryClient
+import ContainerImage
 import InteractiveShell
 import ServerProbes
 import Specs
@@ -66,8 +67,9 @@ struct HealthCommand: ParsableCommand {
         if let place { return health(of: place) }
         let home = ensemble.place.home
         guard ensemble.name != nil || !home.names.isEmpty else {
-            return Container.health(question, milliseconds: timeout)
-                ?? health(of: Container.client)
+            guard let own = Container.health else { return health(of: Container.client) }
+            return question == .live
+                ? own.alive(milliseconds: timeout) : own.ready(milliseconds: timeout)
         }
         let found = try ensemble.find()
         var last = ServerHealth(

@@ -1,9 +1,9 @@
 import ArgumentParser
-import AviaryClient
 import AviaryRecipes
+import GuardedCommands
 import Messages
 
-/// The verb `aviary lock NAME [--shared] [--wait 10s] -- COMMAND`.
+/// The subcommand `aviary lock NAME [--shared] [--wait 10s] -- COMMAND`.
 struct LockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock",
@@ -47,74 +47,24 @@ struct LockCommand: AsyncParsableCommand {
     private static let folder = "/aviary/locks"
 
     func validate() throws {
-        _ = try LeasedCommand.path(name, in: LockCommand.folder)
+        _ = try ClientOptions.path(name, in: LockCommand.folder)
         guard !command.isEmpty else {
-            throw ValidationError("write the command after --, as in: aviary lock \(name) -- make")
+            throw ValidationError.missingCommand("\(run: .lock, name, "--", "make")")
         }
     }
 
     func run() async throws {
         var code: Int32 = 0
-        try await Program.run { code = try await perform() }
+        do {
+            try await Program.run {
+                code = try await LeasedCommand(command, client, .own).lock(
+                    name, at: ClientOptions.path(name, in: LockCommand.folder),
+                    shared ? .shared : .exclusive, names: names.ofLocks, wait: wait?.duration,
+                    hold: hold?.duration, isQuiet: quiet)
+            }
+        } catch is LeasedCommand.LockIsTaken {
+            code = ExitStatus.interrupted.rawValue
+        }
         if code != 0 { throw ExitCode(code) }
-    }
-
-    private func perform() async throws -> Int32 {
-        let begun = ContinuousClock.now
-        let stop = StopSign()
-        let leased = LeasedCommand(
-            words: command, options: client, stop: stop, relay: SignalRelay(stop))
-        let path = try LeasedCommand.path(name, in: LockCommand.folder)
-        let (mode, wait) = (shared ? LockMode.shared : .exclusive, wait)
-        let (name, isQuiet, names) = (name, quiet, names.ofLocks)
-        let ending = try await leased.run { client in
-            let lock = DistributedLock(
-                client, path, names: names, identity: LeasedCommand.identity)
-            do throws(RecipeError) {
-                let left = wait.map { max(.zero, $0.duration - (ContinuousClock.now - begun)) }
-                return try await lock.acquire(mode, within: left)
-            } catch {
-                guard error.code == .timedOut else {
-                    throw LeasedCommand.complaint(error, "the lock \(name) cannot be taken")
-                }
-                if isQuiet { throw ExitCode(ExitStatus.interrupted.rawValue) }
-                let holder = (try? await lock.contenders())?.first { $0.isHolder }?.identity ?? ""
-                let who = holder.isEmpty ? "another program" : holder
-                throw LauncherError(
-                    .interrupted,
-                    "\(who) has the lock \(name), so the command was not started")
-            }
-        } end: { ending in
-            guard let hold, ending.loss == nil, ![nil, 126, 127].contains(ending.code) else {
-                return
-            }
-            _ = await stop.wait(hold.duration - (ContinuousClock.now - ending.begun))
-        }
-        if let loss = ending.loss {
-            throw LauncherError(
-                .unreachable,
-                "the lock \(name) was lost, so the command was ended: \(loss.message)")
-        }
-        guard let code = ending.code else { throw LeasedCommand.interruption }
-        return code
-    }
-}
-
-extension LeasedCommand {
-    static let interruption = LauncherError(
-        .interrupted,
-        "interrupted, and the command was not started")
-
-    /// Returns what a failed attempt to get a lease means for the user.
-    static func complaint(_ error: RecipeError, _ what: String) -> LauncherError {
-        switch error.code {
-        case .cancelled: interruption
-        case .refused(.noAuth):
-            LauncherError(
-                "the ACL of \(error.path) does not allow this. Name a user who may: --credential "
-                    + "FILE")
-        default:
-            LauncherError(.unreachable, "\(what): \(error.message)")
-        }
     }
 }

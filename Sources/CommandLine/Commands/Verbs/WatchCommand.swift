@@ -1,8 +1,10 @@
 import ArgumentParser
-import AviaryClient
 import AviaryRecords
+import GuardedCommands
+import Messages
+import TreeFiles
 
-/// The verb `aviary watch PATH [--tree] -- COMMAND`.
+/// The subcommand `aviary watch PATH [--tree] -- COMMAND`.
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
@@ -34,52 +36,16 @@ struct WatchCommand: AsyncParsableCommand {
     func validate() throws {
         _ = try ClientOptions.path(path)
         guard !command.isEmpty else {
-            throw ValidationError("write the command after --, as in: aviary watch \(path) -- cat")
+            throw ValidationError.missingCommand("\(run: .watch, path, "--", "cat")")
         }
     }
 
     func run() async throws {
-        var last: Int32 = 0
+        var code: Int32 = 0
         try await Program.run {
-            let (stop, inbox) = (StopSign(), ChangeInbox())
-            last = try await follow(inbox, stop, SignalRelay(stop))
+            var watch = ZnodeWatch(Path(path), isRecursive: tree, client, .own)
+            code = try await watch.run(command, includesPresent: now, isOnce: once)
         }
-        if last != 0 { throw ExitCode(last) }
-    }
-
-    /// Runs the command for each change; returns the exit code of the watch.
-    private func follow(
-        _ inbox: ChangeInbox, _ stop: StopSign, _ relay: SignalRelay
-    ) async throws -> Int32 {
-        var last: Int32 = 0
-        var watch = ZnodeWatch(Path(path), isRecursive: tree, client, inbox, stop)
-        try await watch.run(includesPresent: now) {
-            Program.note("watching \(path)")
-        } _: { news in
-            let input = try InputFile(news.data)
-            let variables =
-                try client.variables + [
-                    "AVIARY_PATH=\(news.path)", "AVIARY_EVENT=\(news.change.rawValue)",
-                ]
-            let group = try GuardedGroup(endsAll: false)
-            let code = await relay.run(
-                command, in: group, adding: variables, input: input.descriptor)
-            await group.finish()
-            guard let code else { return false }
-            if code != 0, !once { Program.note("the command ended with exit code \(code)") }
-            // A program that is missing will not appear before the next change.
-            let isHopeless = code == 126 || code == 127
-            if once || isHopeless { last = code }
-            // The Ctrl-C that has ended the command was meant for the watch, too.
-            return !once && !isHopeless && !stop.isSet && code != 128 + 2
-        }
-        return last
-    }
-}
-
-extension ClientOptions {
-    /// The environment variables by which a command finds the servers.
-    var variables: [String] {
-        get throws { ConnectVariables.all(try addresses().description) }
+        if code != 0 { throw ExitCode(code) }
     }
 }
