@@ -49,7 +49,7 @@ struct DisksLeft {
     ///
     /// `ensembles`: the identities that it may have; any if there is none.
     mutating func add(copy path: String, of ensembles: [String] = []) throws {
-        let place = try DataOptions.find(path)
+        let place = try DataPlace.find(path, in: ShownReading(POSIXFileSystem()))
         let folder = place.snapshots.first?.directory ?? path
         let parent = folder.hasSuffix("/version-2") ? String(folder.dropLast(10)) : folder
         let owner = try DataIdentity.read(in: parent, of: place.fileSystem)

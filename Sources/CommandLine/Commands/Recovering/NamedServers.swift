@@ -22,7 +22,7 @@ struct NamedServers {
     private mutating func add(_ path: String) throws {
         let fileSystem = POSIXFileSystem()
         let place = Program.absolute(path)
-        guard DataOptions.isConfiguration(path) else {
+        guard DataPlace.isConfiguration(path) else {
             return try add(DataDirectories(data: place), in: fileSystem, path)
         }
         guard let text = try NamedServers.text(of: place, in: fileSystem) else {

@@ -8,7 +8,7 @@ import ServerHosts
 import Specs
 import Storage
 
-/// The files of a server that a verb reads.
+/// The files of a server that a command reads.
 struct DataOptions: ParsableArguments {
     @Option(
         name: .customLong("data"),
@@ -31,24 +31,17 @@ struct DataOptions: ParsableArguments {
 
     /// Finds the files; of a backup, those of the newest part.
     func find() throws -> DataPlace {
-        if let path { return try DataOptions.findSome(path) }
+        if let path { return try DataPlace.findSome(path, in: ShownReading(POSIXFileSystem())) }
         let found = try ensemble.find()
         // A server that was stopped long ago lacks the newest transactions.
         let running = found.servers.filter { ServerProcess($0).pid != nil }
-        var places: [DataPlace] = []
-        for files in running.isEmpty ? found.servers : running where files.site.problem == nil {
-            let directories = DataDirectories(
-                data: files.dataDirectory, dataLog: files.server.dataLogDir)
-            if let place = try? DataPlace(directories, in: ShownReading(files.fileSystem)),
-                !place.logs.isEmpty || !place.snapshots.isEmpty
-            {
-                places.append(place)
-            }
-        }
-        // A server that was away may have got a snapshot in place of older logs.
-        let best = places.min { one, other in
-            (one.logs.first?.zxid ?? Zxid(.max)) < (other.logs.first?.zxid ?? Zxid(.max))
-        }
+        let servers = (running.isEmpty ? found.servers : running).filter { $0.site.problem == nil }
+        let best = DataPlace.longest(
+            of: servers.map {
+                let directories = DataDirectories(
+                    data: $0.dataDirectory, dataLog: $0.server.dataLogDir)
+                return (directories, ShownReading($0.fileSystem))
+            })
         guard let best else {
             throw LauncherError(
                 .unreachable,
@@ -58,46 +51,45 @@ struct DataOptions: ParsableArguments {
         return best
     }
 
-    /// Finds the files at a path that a user has named.
-    static func find(_ path: String) throws -> DataPlace {
-        let fileSystem = ShownReading(POSIXFileSystem())
-        guard isConfiguration(path) else { return try DataPlace(at: path, in: fileSystem) }
-        let absolute = Program.absolute(path)
-        guard let bytes = try AtomicFile.read(absolute, in: fileSystem) else {
-            throw LauncherError(.wrong, "\(path): there is no such file")
-        }
-        let parsed = ServerConfiguration.parse(FileText.decode(bytes), file: path).configuration
-        guard !parsed.dataDirectory.isEmpty else {
-            throw LauncherError(.wrong, "\(path) names no dataDir")
-        }
-        return try DataPlace(
-            DataDirectories(data: parsed.dataDirectory, dataLog: parsed.logDirectory),
-            in: fileSystem)
+    /// Prints a warning behind the lines that were printed so far.
+    static func warn(_ text: String) {
+        Program.flush()
+        Program.note(text)
     }
 
-    /// Finds the files at a path, and refuses a configuration whose folders have none.
-    static func findSome(_ path: String) throws -> DataPlace {
-        let place = try find(path)
-        guard place.logs.isEmpty, place.snapshots.isEmpty else { return place }
-        throw LauncherError(
-            "\(path) leads to \(place.name), and there are neither logs nor snapshots of ZooKeeper. "
-                + "Name the directory that has them")
+    /// Reads where clients came from.
+    ///
+    /// Each server records its own clients only. So the records of all servers of the ensemble count,
+    /// unless the user has named the files of one server.
+    func clients(of parts: DataParts) -> RecordedClients {
+        var clients = RecordedClients()
+        let named = parts.places.flatMap { place in
+ place.clientFolders.map { (path: $0, fileSystem: place.fileSystem) } }
+        for folder in path == nil ? ensembleFolders : named {
+            do throws(StorageError) {
+                try clients.read(folder.path, in: folder.fileSystem)
+            } catch {
+                Program.note(
+                    "the addresses of some clients are missing: \(error.path) \(error.message)")
+            }
+        }
+        clients.sort()
+        return clients
     }
 
-    /// Whether a path names the configuration of a server, such as Kafka's `zookeeper.properties`.
-    static func isConfiguration(_ path: String) -> Bool {
-        let fileSystem = POSIXFileSystem()
-        let hasUsualName = path.hasSuffix(".cfg") || path.hasSuffix(".conf")
-        guard (try? fileSystem.list(path)) == nil else { return false }
-        guard let bytes = try? AtomicFile.read(path, in: fileSystem) else { return hasUsualName }
-        // The first bytes of every log and snapshot have a zero, and no text has one.
-        guard !bytes.contains(0) else { return false }
-        let parsed = ServerConfiguration.parse(FileText.decode(bytes), file: path).configuration
-        return hasUsualName || !parsed.dataDirectory.isEmpty
+    private typealias Folder = (path: String, fileSystem: any FileSystem)
+
+    private var ensembleFolders: [Folder] {
+        guard let found = try? ensemble.find() else { return [] }
+        for line in found.unreachable() {
+            Program.note("the addresses of some clients are missing: \(line)")
+        }
+        return found.servers.filter { $0.site.problem == nil }
+            .map { ($0.dataDirectory, $0.fileSystem) }
     }
 }
 
-/// The part of the history that a verb shows.
+/// The part of the history that a command shows.
 struct MomentOptions: ParsableArguments {
     @Option(
         name: .long,
@@ -108,24 +100,5 @@ struct MomentOptions: ParsableArguments {
     @Option(name: .long, help: "End at this zxid, time or age.", transform: Moment.option)
     var to: Moment?
 
-    /// Whether a transaction is too early to be shown.
-    func isBefore(_ header: TransactionHeader) -> Bool { isBefore(header.zxid, header.time) }
-
-    /// Whether a transaction with this number and time is too early to be shown.
-    func isBefore(_ zxid: Zxid, _ time: Int64) -> Bool { from?.isAfter(zxid, time) ?? false }
-
-    /// Whether a transaction with this number and time is too late to be shown.
-    func isAfter(_ zxid: Zxid, _ time: Int64) -> Bool { to?.isBefore(zxid, time) ?? false }
-
-    /// Calls `take` for the wanted transactions up to the end, and warns of gaps and wrong clocks.
-    func read(
-        _ place: DataPlace, where isWanted: (RawSpan) -> Bool, take: (Transaction) -> Void
-    ) throws {
-        try LogListing(place, from: from, to: to).read(
-            where: isWanted,
-            note: {
-                Program.flush()
-                Program.note($0)
-            }, take: take)
-    }
+    var period: Period { Period(from: from, to: to) }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import InteractiveShell
 import DataHistory
-import ServerHosts
+import SystemCalls
 
 extension Moment {
     /// Reads the value of an option: a zxid, a time, or how long ago (`5m`, `10 minutes ago`).
@@ -13,6 +13,6 @@ extension Moment {
                 "it is a zxid such as 0x100000002, a time such as 2026-12-23T06:17:05 (UTC, unless "
                     + "it ends with an offset such as +08:00), or an age such as 10m, not \(text)")
         }
-        return .time(Int64(MachineProbe.time * 1000) - age)
+        return .time(Int64(WallClock.seconds() * 1000) - age)
     }
 }

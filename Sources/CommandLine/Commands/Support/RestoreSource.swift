@@ -20,7 +20,7 @@ struct RestoreSource {
     init(_ path: String, to moment: Moment?) throws {
         let backup = try BackupFolder(path, in: ShownReading(POSIXFileSystem()))
         guard !backup.parts.isEmpty else {
-            let place = try DataOptions.findSome(path)
+            let place = try DataPlace.findSome(path, in: ShownReading(POSIXFileSystem()))
             // Errors below can have this cause, so the note comes first.
             if place.logs.isEmpty {
                 Program.note(

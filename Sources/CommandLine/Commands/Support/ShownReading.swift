@@ -1,14 +1,6 @@
 import Storage
 import Synchronization
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A file system for long histories: a line on standard error shows how far the reading is.
 final class ShownReading: FileSystem {
     private let files: any FileSystem
@@ -71,13 +63,9 @@ enum ReadingLine {
 
     /// Whether the line would disturb another program, such as a pager, that reads the output and has
     /// the same terminal.
-    private static let isSilent: Bool = {
-        var output = stat()
-        guard isatty(STDERR_FILENO) == 1, unsafe fstat(STDOUT_FILENO, &output) == 0 else {
-            return false
-        }
-        return output.st_mode & S_IFMT == S_IFIFO
-    }()
+    private static let isSilent =
+        Descriptor.isTerminal(Descriptor.standardError)
+        && FileStatus(descriptor: Descriptor.standardOutput)?.kind == .pipe
 
     static func add(_ count: Int, of name: String) {
         let byteCount = state.withLock { state in

@@ -32,25 +32,18 @@ struct LogCommand: ParsableCommand {
         try Program.run {
             let parts = try data.parts()
             guard parts.places.contains(where: { !$0.logs.isEmpty }) else {
-                throw LauncherError(
-                    .failed, "there is no log here, only a snapshot: aviary snapshot")
+                throw LauncherError("there is no log here, only a snapshot: \(run: .snapshot)")
             }
-            let wanted = path.map { Path($0) }
             lazy var clients = data.clients(of: parts)
-            try parts.forEach(within: moments) { place, gap in
-                defer { Program.flush() }
-                if let note = gap?.note { Program.note(note) }
-                try moments.read(place) { _ in
-                    true
-                } take: { transaction in
-                    if moments.isBefore(transaction.header) { return }
-                    if let wanted, !transaction.body.concerns(wanted) { return }
-                    let client = clients.connection(of: transaction.header)
-                    Program.showPart(
-                        output.json
-                            ? transaction.json(from: client, showsData: values).text
-                            : transaction.line(from: client, showsData: values))
-                }
+            defer { Program.flush() }
+            try parts.readTransactions(
+                concerning: path.map { Path($0) }, within: moments.period, note: DataOptions.warn
+            ) { transaction in
+                let client = clients.connection(of: transaction.header)
+                Program.showPart(
+                    output.json
+                        ? transaction.json(from: client, showsData: values).text
+                        : transaction.line(from: client, showsData: values))
             }
         }
     }

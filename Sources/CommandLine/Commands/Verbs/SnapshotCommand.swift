@@ -40,7 +40,7 @@ struct SnapshotCommand: ParsableCommand {
         try Program.run {
             let place = try data.find()
             guard let file = place.snapshots.last else {
-                throw LauncherError(.failed, "there is no snapshot here, only a log: aviary log")
+                throw LauncherError("there is no snapshot here, only a log: \(run: .log)")
             }
             let wanted = path.map { Path($0) }
             let isJSON = output.json
@@ -60,7 +60,7 @@ struct SnapshotCommand: ParsableCommand {
             guard (try? scan.next()) != nil else { return }
             Program.note(
                 "This is not the present data: the snapshot is of \(file.zxid), and later changes "
-                    + "are in the log. To see them: aviary log")
+                    + "are in the log. To see them: \(run: .log)")
         }
     }
 
