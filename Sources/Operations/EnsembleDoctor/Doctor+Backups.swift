@@ -28,21 +28,20 @@ extension Doctor {
                     "no-backup", .hint,
                     "no backup of \(name) was begun on this machine: without one, deleted data "
                         + "cannot come back from longer ago than the servers keep their files",
-                    remedy: "aviary backup DIR \(source)")
+                    remedy: "\(run: .backup, "DIR", source)")
             ]
         case .stopped(let folder, let options):
             return [
                 Finding(
                     "backup-stopped", .warning,
                     "the backup in \(folder) does not run: it lacks all newer writes",
-                    remedy: "aviary backup \(word(folder)) \(source)"
-                        + (options.isEmpty ? "" : " " + options))
+                    remedy: "\(run: .backup, word(folder), source, options)")
             ]
         case .behind(let folder, let reason):
             return [
                 Finding(
                     "backup-behind", .warning, "the backup in \(folder) is behind: \(reason)",
-                    remedy: "aviary backup --status \(word(folder))")
+                    remedy: "\(run: .backup, "--status", word(folder))")
             ]
         }
     }

@@ -13,8 +13,8 @@ extension Doctor {
         var clocks: [(host: String, ids: [Int], clock: ClockFact)] = []
         for server in facts.servers {
             guard let clock = server.clock else { continue }
-            if let place = clocks.firstIndex(where: { $0.host == server.host }) {
-                clocks[place].ids.append(server.id)
+            if let index = clocks.firstIndex(where: { $0.host == server.host }) {
+                clocks[index].ids.append(server.id)
             } else {
                 clocks.append((server.host, [server.id], clock))
             }
@@ -43,7 +43,7 @@ extension Doctor {
         }
     }
 
-    private func finding(_ server: Int?, _ text: String, remedy: String) -> Finding {
+    private func finding(_ server: Int?, _ text: String, remedy: Message) -> Finding {
         Finding(
             "clock-differs", .warning, server: server,
             text + ": logs appear in the wrong order, and TTL znodes expire at the wrong time",

@@ -68,14 +68,13 @@ extension Doctor {
     /// The next start of any server completes it.
     func examineRestore() -> [Finding] {
         guard facts.isRestoreInterrupted else { return [] }
-        let running = facts.servers.filter(\.isRunning)
+        let stop: Message = facts.servers.contains(where: \.isRunning) ? "\(command(.down)) && " : ""
         return [
             Finding(
                 "restore-interrupted", .error,
                 "a restore was interrupted: some servers have the restored data, others the "
                     + "data from before",
-                remedy: (running.isEmpty ? "" : verb("down") + " && ") + verb("up")
-                    + "   # completes the restore")
+                remedy: "\(stop)\(command(.up))   # completes the restore")
         ]
     }
 
@@ -87,7 +86,7 @@ extension Doctor {
         return Finding(
             "recovery-interrupted", .error,
             "a recovery was interrupted: some servers have their new data, others do not",
-            remedy: verb(options.isEmpty ? "recover" : "recover \(options)")
+            remedy: command(.recover, options)
                 + "   # the same command again completes it")
     }
 
@@ -100,7 +99,7 @@ extension Doctor {
                 Finding(
                     "snapshot-missing", .error, server: server.id,
                     "server \(server.id) has a log but no snapshot: it cannot start",
-                    remedy: verb("replace \(server.id)") + "   # the new server copies the data"))
+                    remedy: command(.replace, [server.id]) + "   # the new server copies the data"))
         }
         if !server.isRunning, let damage = server.damage {
             findings.append(
@@ -118,7 +117,7 @@ extension Doctor {
                     "server \(server.id) has accepted epoch \(accepted) but is in epoch "
                         + "\(current): one of the two files was changed, and the server cannot "
                         + "start",
-                    remedy: verb("replace \(server.id)")))
+                    remedy: command(.replace, [server.id])))
         }
         let highest = facts.servers.filter { $0.mode != nil }.compactMap(\.currentEpoch).max()
         if server.mode == nil, let own = server.currentEpoch, let highest, own > highest {
@@ -127,7 +126,7 @@ extension Doctor {
                     "data-foreign", .error, server: server.id,
                     "server \(server.id) has data of epoch \(own), but the ensemble is in epoch "
                         + "\(highest): the data belongs to another ensemble",
-                    remedy: verb("replace \(server.id)")))
+                    remedy: command(.replace, [server.id])))
         } else if let epoch = epochBeforePromise(of: server), let accepted = server.acceptedEpoch {
             findings.append(
                 Finding(

@@ -45,7 +45,7 @@ extension Doctor {
     private func examineMyID(_ server: ServerFacts) -> [Finding] {
         let file = server.data.path + "/myid"
         let repair: Finding.Repair? = server.isRunning ? nil : .writeMyID(server: server.id)
-        let remedy = "echo \(server.id) > \(word(file))"
+        let remedy: Message = "echo \(server.id) > \(word(file))"
         switch server.myID {
         case .missing:
             guard server.data.exists else { return [] }
@@ -75,7 +75,7 @@ extension Doctor {
                     "myid-differs", .error, server: server.id,
                     "\(file) says \(id), but this is server \(server.id). If the data belongs to "
                         + "server \(id), it must not vote under another id",
-                    remedy: verb("replace \(server.id)") + "   # a new server with its own data")
+                    remedy: command(.replace, [server.id]) + "   # a new server with its own data")
             ]
         case .id: return []
         }
@@ -88,7 +88,7 @@ extension Doctor {
                 Finding(
                     "members-unreadable", .error, server: server.id,
                     "server \(server.id) cannot read the members of the ensemble from \(file)",
-                    remedy: verb("replace \(server.id)"))
+                    remedy: command(.replace, [server.id]))
             ]
         }
         let isMember = members.member(ServerID(Int64(server.id))) != nil
@@ -98,7 +98,7 @@ extension Doctor {
                     "removed", .error, server: server.id,
                     "server \(server.id) is not in the member list of its own files: it was "
                         + "removed, and cannot start",
-                    remedy: verb("apply") + "   # moves its files away, or lets it join again")
+                    remedy: command(.apply) + "   # moves its files away, or lets it join again")
             ]
         }
         guard server.isRunning, let committed = facts.committed, members.version > 0,
@@ -110,9 +110,8 @@ extension Doctor {
                 "the files of server \(server.id) have configuration version "
                     + "\(hex(members.version)), but version \(hex(committed.version)) is active: "
                     + "the server could not write its files",
-                remedy:
-                    "ls -la \(word(server.directory))   # let the server write there; "
-                    + "then " + verb("restart \(server.id)"))
+                preparation: "ls -la \(word(server.directory))   # let the server write there; then ",
+ remedy: command(.restart, [server.id]))
         ]
     }
 
@@ -120,11 +119,11 @@ extension Doctor {
     ///
     /// The data of a member cannot be moved. So a new server replaces one of them, with a directory
     /// of its own.
-    private func separate(_ servers: [ServerFacts]) -> String {
+    private func separate(_ servers: [ServerFacts]) -> Message {
         guard !facts.isPlanned, !facts.isExternal, let last = servers.last,
             !servers.contains(where: { $0.editedKeys.contains("dataDir") })
         else { return mend("dataDir", of: servers, "give each its own dataDir") }
-        return verb("replace \(last.id)") + "   # the new server has its own directory"
+        return command(.replace, [last.id]) + "   # the new server has its own directory"
     }
 
     /// Compares the servers' binaries: different ones are allowed, but only for a short time.
@@ -141,7 +140,7 @@ extension Doctor {
             Finding(
                 "binaries-differ", .warning,
                 "The servers do not run the same program: \(text.joined(separator: "; "))",
-                remedy: verb("roll --binary \(named)"))
+                remedy: command(.roll, "--binary \(named)"))
         ]
     }
 

@@ -40,7 +40,7 @@ extension Doctor {
                 drift(
                     "not-in-spec", member.id, "is in the ensemble but not in the spec",
                     remedy: isStranger(member.id)
-                        ? verb("remove \(member.id)") + "   # or apply a spec that contains it"
+                        ? command(.remove, "\(member.id)") + "   # or apply a spec that contains it"
                         : nil
                 ))
         }
@@ -55,11 +55,11 @@ extension Doctor {
     }
 
     private func drift(
-        _ code: String, _ id: ServerID, _ text: String, remedy: String? = nil
+        _ code: String, _ id: ServerID, _ text: String, remedy: Message? = nil
     ) -> Finding {
         Finding(
             code, .warning, server: Int(id.rawValue), "server \(id) \(text)",
-            remedy: remedy ?? verb("apply") + "   # first, to see what it does: " + verb("plan"))
+            remedy: remedy ?? "\(command(.apply))   # first, to see what it does: \(command(.plan))")
     }
 
     private func word(_ role: MemberRole) -> String {
@@ -73,12 +73,10 @@ extension Doctor {
     }
 
     private func examineQuorum() -> [Finding] {
-        var findings: [Finding] = []
-        let members = facts.committed ?? facts.wanted
-        let serving = Set(
-            facts.servers.filter { $0.mode != nil }.map { ServerID(Int64($0.id)) })
         guard !facts.isPlanned else { return [] }
-        let margin = QuorumMargin(members, synced: serving)
+var findings: [Finding] = []
+let members = facts.committed ?? facts.wanted
+let margin = margin
         let isAnySupposedToRun = facts.servers.contains { $0.isRunning }
         if isAnySupposedToRun || isDataOfMajorityLost, margin.mayFail == nil {
             findings.append(
@@ -95,20 +93,6 @@ extension Doctor {
         return margin.mayFail == nil ? findings : findings + examineParity(members)
     }
 
-    /// Returns the command that lets clients get answers again.
-    var bringBackMajority: String {
-        if isDataOfMajorityLost {
-            return verb("recover") + "   # a majority has lost its data: this says what is left"
-        }
-        let command = bringBack
-        guard facts.isExternal || facts.specFile == nil else { return command }
-        guard facts.isExternal || !isQuorum(without: { $0.hasLostData || $0.unreachable != nil })
-        else { return command }
-        let recovery = facts.isExternal ? "aviary recover --plan --data zoo.cfg" : verb("recover")
-        return command + (command.contains("#") ? ". If" : "   # if")
-            + " a majority is permanently lost: \(recovery)"
-    }
-
     /// Whether the servers that still have data are no quorum.
     var isDataOfMajorityLost: Bool {
         // During a restore, a server can be without data for a moment.
@@ -116,7 +100,7 @@ extension Doctor {
         return !isQuorum(without: \.hasLostData)
     }
 
-    private func isQuorum(without isLost: (ServerFacts) -> Bool) -> Bool {
+    func isQuorum(without isLost: (ServerFacts) -> Bool) -> Bool {
         let members = facts.committed ?? facts.wanted
         let lost = Set(facts.servers.filter(isLost).map { ServerID(Int64($0.id)) })
         return QuorumMargin(members, synced: Set(members.voters).subtracting(lost)).mayFail != nil
@@ -133,7 +117,7 @@ extension Doctor {
                 "even-participants", .warning,
                 EnsembleSpec.costOfEven(voters),
                 remedy: facts.canGrow
-                    ? verb("scale \(voters + 1)") : editSpec("one participant more, or one fewer"))
+                    ? command(.scale, "\(voters + 1)") : editSpec("one participant more, or one fewer"))
         ]
     }
 
@@ -152,7 +136,7 @@ extension Doctor {
                     "reconfig-forbidden", .warning,
                     "reconfigEnabled is true, but not every server knows the credential that may "
                         + "change the members",
-                    remedy: verb("roll") + "   # each server restarts and learns it"))
+                    remedy: command(.roll) + "   # each server restarts and learns it"))
         }
         if !skips.isEmpty {
             findings.append(
@@ -167,7 +151,7 @@ extension Doctor {
                     "credential-missing", .warning,
                     "the operator's credential is missing: the members cannot be changed without a "
                         + "new one",
-                    remedy: verb("apply")
+                    remedy: command(.apply)
                         + "   # creates one, and each server restarts to learn it"))
         }
         if facts.isCredentialPublic, let file = facts.credentialFile {
@@ -194,17 +178,16 @@ extension Doctor {
                     "a process may open only \(facts.openFilesMax) files here, and each client "
                         + "needs one",
                     remedy: facts.isPlanned
-                        ? "ulimit -n 65536   # before aviary up"
-                        : "ulimit -n 65536 && " + verb("roll")
-                            + "   # servers get the limit when they start"
+                        ? "ulimit -n 65536   # before \(run: .up)"
+: "ulimit -n 65536 && \(command(.roll))   # servers get the limit when they start"
                 ))
         }
         if facts.isChangeInterrupted {
             findings.append(
                 Finding(
                     "change-interrupted", .warning, "a change was interrupted and is not complete",
-                    remedy: verb("apply") + "   # continues it; " + verb("apply --abandon")
-                        + " gives it up"))
+                    remedy: "\(command(.apply))   # continues it; "
+ + "\(command(.apply, "--abandon")) gives it up"))
         }
         return findings
     }

@@ -32,18 +32,14 @@ extension Doctor {
         switch check.refusal(of: place) {
         case nil: return nil
         case .ofEnsemble(let other):
-            return found(
-                "data-foreign", server, "\(path) holds the data of another ensemble, \(other)",
-                remedy: emptied(server, path, "the other servers send the data"))
+            return emptied("data-foreign", server, path, "\(path) holds the data of another ensemble, \(other)")
         case .ofServer(let other): return swapped(server, path, Int(clamping: other.rawValue))
         case .removed(let version):
-            return found(
-                "data-removed", server,
-                "\(path) holds the data of a server that was removed, by configuration version "
-                    + hex(version),
-                remedy: facts.isPlanned
-                    ? emptied(server, path, "")
-                    : verb("apply") + "   # lets it join again, or moves its files away")
+            let text = "\(path) holds the data of a server that was removed, by configuration version "
+ + hex(version)
+ if facts.isPlanned { return emptied("data-removed", server, path, text) }
+ return found("data-removed", server, text,
+ remedy: command(.apply) + "   # lets it join again, or moves its files away")
         case .copy(let original):
             return found(
                 "data-copied", server,
@@ -64,9 +60,7 @@ extension Doctor {
         }
         let text = "\(path) holds the data of server \(other), but this is server \(server.id)"
         guard let away, path == server.data.path, away.id == other else {
-            return found(
-                "data-swapped", server, text,
-                remedy: emptied(server, path, "the other servers send the data"))
+            return emptied("data-swapped", server, path, text)
         }
         guard server.id < other else {
             return found(
@@ -79,21 +73,25 @@ extension Doctor {
             remedy: "mv \(here) \(between) && mv \(there) \(here) && mv \(between) \(there)")
     }
 
-    /// Returns the command that moves the data away and starts the server with an empty disk.
+    /// Returns a finding whose remedy moves the data away and starts the server with an empty disk.
     ///
     /// The server does not vote until a leader has sent it the data.
-    private func emptied(_ server: ServerFacts, _ path: String, _ why: String) -> String {
-        let aside = "mv \(word(path)) \(word(path + ".other"))"
-        if facts.isPlanned { return aside }
+    private func emptied(
+        _ code: String, _ server: ServerFacts, _ path: String, _ text: String
+    ) -> Finding {
         // Without other servers, only 'up' begins a new database.
-        if facts.servers.count == 1 {
-            return "\(aside) && \(verb("up"))   # starts with an empty database"
-        }
-        return "\(aside) && \(verb("start \(server.id)"))   # \(why)"
+        let start: Message =
+            facts.servers.count == 1
+            ? " && \(command(.up))   # starts with an empty database"
+            : " && \(command(.start, [server.id]))   # the other servers send the data"
+        return Finding(
+            code, .error, server: server.id, text,
+            preparation: "mv \(word(path)) \(word(path + ".other"))",
+            remedy: facts.isPlanned ? "" : start)
     }
 
     private func found(
-        _ code: String, _ server: ServerFacts, _ text: String, remedy: String
+        _ code: String, _ server: ServerFacts, _ text: String, remedy: Message
     ) -> Finding {
         Finding(code, .error, server: server.id, text, remedy: remedy)
     }

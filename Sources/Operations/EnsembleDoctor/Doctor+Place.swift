@@ -56,7 +56,7 @@ extension Doctor {
                     "port \(taken.port), the \(taken.name) port of server \(server.id), is taken "
                         + "by \(owner)",
                     remedy: holder.count > 1
-                        ? holder[1]
+                        ? Message(holder[1])
                         : "ss -tanp sport = :\(taken.port)   # shows the program; stop it, or "
                             + "choose another port")
             }
@@ -90,7 +90,7 @@ extension Doctor {
                             ?? (server.isStoppedOnPurpose ? ": it was stopped" : "")),
                     remedy: server.damage != nil
                         ? replacement(of: server)
-                        : verb("start \(server.id)")
+                        : command(.start, [server.id])
                             + (server.failure == nil ? "" : "   # after you have corrected that"),
                     repair: server.isStoppedOnPurpose || server.damage != nil
                         ? nil : .start(server: server.id))
@@ -101,7 +101,7 @@ extension Doctor {
                 Finding(
                     "server-paused", .error, server: server.id,
                     "server \(server.id) is paused: a signal has stopped its process",
-                    remedy: verb("resume \(server.id)"), repair: .resume(server: server.id))
+                    remedy: command(.resume, [server.id]), repair: .resume(server: server.id))
             ]
         }
         guard server.mode != nil else {
@@ -109,7 +109,7 @@ extension Doctor {
             // No restart changes a promise.
             let remedy =
                 epochBeforePromise(of: server) == nil
-                ? verb("restart \(server.id)") + "   # why: " + verb("logs \(server.id)")
+                ? command(.restart, [server.id]) + "   # why: \(command(.logs, [server.id]))"
                 : replacement(of: server)
             return [
                 Finding(
@@ -119,12 +119,12 @@ extension Doctor {
             ]
         }
         var findings: [Finding] = []
-        if let lag = server.lag, lag > EnsembleStatus.lagMax {
+        if let lag = server.lag, !UpToDate.allows(lag: lag) {
             findings.append(
                 Finding(
                     "server-behind", .warning, server: server.id,
                     "server \(server.id) is \(lag) transactions behind the leader",
-                    remedy: verb("wait --for synced") + "   # if needed with a larger --timeout"))
+                    remedy: command(.wait, "--for synced") + "   # if needed with a larger --timeout"))
         }
         if !server.pending.isEmpty {
             findings.append(
@@ -132,7 +132,7 @@ extension Doctor {
                     "restart-pending", .warning, server: server.id,
                     "server \(server.id) still runs with old settings: "
                         + server.pending.text,
-                    remedy: verb("apply")))
+                    remedy: command(.apply)))
         }
         if let version = server.configurationVersion, let committed = facts.committed,
             version != hex(committed.version)
@@ -142,7 +142,7 @@ extension Doctor {
                     "configuration-behind", .warning, server: server.id,
                     "server \(server.id) uses configuration version \(version), but the leader "
                         + "uses \(hex(committed.version))",
-                    remedy: verb("wait") + "   # it catches up, or a restart helps"))
+                    remedy: command(.wait) + "   # it catches up, or a restart helps"))
         }
         return findings
     }

@@ -1,39 +1,41 @@
 // The commands that repair a finding.
 
 internal import EnsemblePlan
-import Formats
+internal import Formats
+internal import Messages
 internal import ServerHosts
-internal import Specs
 
 extension Doctor {
     /// Returns an aviary command that names the ensemble, so that it works in every directory.
     ///
     /// For an ensemble that only a spec file describes, the command names that file. This machine
     /// has no logs and processes of servers that another tool starts.
-    func verb(_ text: String) -> String {
-        guard let file = facts.specFile else { return "aviary \(text) -e \(facts.ensemble)" }
-        let words = text.split(separator: " ", maxSplits: 1).map(String.init)
-        guard let first = words.first, ["plan", "apply", "status", "wait", "roll"].contains(first)
-        else { return "aviary check \(word(file))" }
-        return (["aviary \(first) \(word(file))"] + words.dropFirst()).joined(separator: " ")
+    func command(_ subcommand: Remedy.Subcommand, _ arguments: String = "") -> Message {
+        guard let file = facts.specFile else {
+            return "\(run: subcommand, arguments, "-e", facts.ensemble)"
+        }
+        return [.plan, .apply, .status, .wait, .roll].contains(subcommand)
+            ? "\(run: subcommand, word(file), arguments)" : "\(run: .check, word(file))"
+    }
+
+    /// Returns a command for these servers.
+    func command(_ subcommand: Remedy.Subcommand, _ ids: [Int]) -> Message {
+        command(subcommand, ids.map(String.init).joined(separator: " "))
     }
 
     /// Returns a task that no command on this machine can do.
-    func byHand(_ task: String) -> String { "# \(task)" }
+    func byHand(_ task: String) -> Message { "# \(task)" }
 
     /// Returns the command that writes the files of these servers again, from the spec, and starts
     /// them.
-    func startAnew(_ servers: [ServerFacts]) -> String {
-        let running = servers.filter(\.isRunning)
-        let others = servers.filter { !$0.isRunning }
-        return [("restart", running), ("start", others)].filter { !$0.1.isEmpty }
-            .map { verb("\($0) \(ids($1))") }.joined(separator: " && ")
+    func startAnew(_ servers: [ServerFacts]) -> Message {
+        commands([(.restart, servers.filter(\.isRunning)), (.start, servers.filter { !$0.isRunning })])
     }
 
     /// Returns the command that corrects a key of zoo.cfg on these servers.
     ///
     /// An edit by hand is replaced by the value of the spec; otherwise the spec must be edited.
-    func mend(_ key: String, of servers: [ServerFacts], _ edit: String) -> String {
+    func mend(_ key: String, of servers: [ServerFacts], _ edit: String) -> Message {
         let edited = servers.filter { $0.editedKeys.contains(key) }
         guard edited.isEmpty else {
             return startAnew(edited) + "   # writes zoo.cfg again, from the spec"
@@ -44,54 +46,74 @@ extension Doctor {
     /// Returns the command that edits the spec and then applies it.
     ///
     /// If no spec file describes the ensemble, the command writes one first, under a new name.
-    func editSpec(_ edit: String) -> String {
+    func editSpec(_ edit: String) -> Message {
         let editor = "${EDITOR:-vi}"
         if let file = facts.specFile {
             if facts.isPlanned { return "\(editor) \(word(file))   # \(edit)" }
             return byHand("change zoo.cfg on the servers' hosts: \(edit)")
-                + "; then \(verb("roll"))"
+                + "; then \(command(.roll))"
         }
-        let file = facts.specOnRecord ?? "\(facts.ensemble)-now.yaml"
-        let spec = facts.specOnRecord == nil ? verb("spec") + " > \(word(file)) && " : ""
-        return spec + "\(editor) \(word(file)) && aviary apply \(word(file)) -e "
-            + "\(facts.ensemble)   # \(edit)"
+        let file = word(facts.specOnRecord ?? "\(facts.ensemble)-now.yaml")
+        let spec: Message = facts.specOnRecord == nil ? "\(command(.spec)) > \(file) && " : ""
+        return spec + "\(editor) \(file) && \(run: .apply, file, "-e", facts.ensemble)   # \(edit)"
     }
 
     /// Returns the command that puts a new server in the place of one without usable data.
-    func replacement(of server: ServerFacts) -> String {
+    func replacement(of server: ServerFacts) -> Message {
         margin.mayFail == nil
             ? bringBackMajority
-            : verb("replace \(server.id)") + "   # the new server copies the data"
+            : command(.replace, [server.id]) + "   # the new server copies the data"
     }
 
     /// The command that brings missing servers back; hosts that do not answer are left to the
     /// operator.
-    var bringBack: String {
-        guard !facts.isExternal else {
-            return verb("status") + "   # start the servers that do not answer"
+    var bringBack: Message {
+        let (command, comment) = wayBack
+        return comment.map { "\(command)   # \($0)" } ?? command
+    }
+
+    /// The command that lets clients get answers again.
+    var bringBackMajority: Message {
+        if isDataOfMajorityLost {
+            return command(.recover) + "   # a majority has lost its data: this says what is left"
         }
+        let recovery: Message
+        if facts.isExternal {
+            recovery = "\(run: .recover, "--plan", "--data", "zoo.cfg")"
+        } else if facts.specFile == nil,
+            !isQuorum(without: { $0.hasLostData || $0.unreachable != nil })
+        {
+            recovery = command(.recover)
+        } else {
+            return bringBack
+        }
+        let joint = wayBack.comment == nil ? "   # if" : ". If"
+        return "\(bringBack)\(joint) a majority is permanently lost: \(recovery)"
+    }
+
+    private var wayBack: (command: Message, comment: String?) {
+        if facts.isExternal { return (command(.status), "start the servers that do not answer") }
         // A server with damaged data cannot start. The others bring the majority back.
         let missing = facts.servers.filter {
             $0.mode == nil && $0.unreachable == nil && $0.damage == nil
         }
-        let deeds = [
-            ("resume", missing.filter(\.isPaused)), ("start", missing.filter { !$0.isRunning }),
-        ].filter { !$0.1.isEmpty }
-        guard deeds.isEmpty else {
-            return deeds.map { verb("\($0) \(ids($1))") }.joined(separator: " && ")
-        }
+        let starts = commands([
+            (.resume, missing.filter(\.isPaused)), (.start, missing.filter { !$0.isRunning }),
+        ])
+        guard starts.isEmpty else { return (starts, nil) }
         let damaged = facts.servers.filter { $0.damage != nil }
         if missing.isEmpty, !damaged.isEmpty, margin.mayFail != nil {
-            return verb("replace \(ids(damaged))")
+            return (command(.replace, damaged.map(\.id)), nil)
         }
         guard missing.isEmpty else {
-            return verb("logs \(ids(missing))") + "   # shows why they answer no clients"
+            return (command(.logs, missing.map(\.id)), "shows why they answer no clients")
         }
-        return verb("status") + "   # shows which host does not answer: start it again"
+        return (command(.status), "shows which host does not answer: start it again")
     }
 
-    private func ids(_ servers: [ServerFacts]) -> String {
-        servers.map { String($0.id) }.joined(separator: " ")
+    /// Joins the commands that have servers.
+    private func commands(_ steps: [(Remedy.Subcommand, [ServerFacts])]) -> Message {
+        steps.filter { !$1.isEmpty }.map { command($0, $1.map(\.id)) }.joined(separator: " && ")
     }
 
     /// Quotes a path for use in a command.

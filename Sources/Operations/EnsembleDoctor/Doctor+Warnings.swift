@@ -36,7 +36,7 @@ extension Doctor {
             "\(named(ids)): \(warning.text)", remedy: remedy(of: warning.kind, ids))
     }
 
-    private func remedy(of kind: EarlyWarning, _ ids: [Int]) -> String {
+    private func remedy(of kind: EarlyWarning, _ ids: [Int]) -> Message {
         switch kind {
         case .answers: return byHand("store less in the znode, or spread its children over several")
         case .watches: return byHand("let fewer clients watch the znode, or store less in it")
@@ -56,13 +56,13 @@ extension Doctor {
                 return byHand("renew the file: running servers reload it within seconds")
             }
             // A roll needs a majority.
-            return (margin.mayFail == nil ? startAnew(facts.servers) : verb("roll"))
+            return (margin.mayFail == nil ? startAnew(facts.servers) : command(.roll))
                 + "   # after you have renewed the file"
         case .files, .tree:
             let task =
                 "check the disk, and jobs that delete files. The next start ends this warning"
             guard !facts.isExternal else { return byHand(task) }
-            return verb("logs " + ids.map(String.init).joined(separator: " ")) + "   # \(task)"
+            return command(.logs, ids) + "   # \(task)"
         }
     }
 
@@ -90,15 +90,14 @@ extension Doctor {
             ]
         }
         let odd = facts.treeGroups.dropFirst().flatMap { $0 }.sorted()
-        let words = odd.map(String.init).joined(separator: " ")
         let leader = facts.servers.first { $0.mode == "leader" && odd.contains($0.id) }
         // A new server copies the leader's tree. So the odd servers stop first: one of them may lead.
-        let remedy =
-            facts.isExternal
+        let remedy: Message =
+ facts.isExternal
             ? byHand(
                 "stop \(named(odd)) and move the version-2 folders there away. Start again when "
                     + "another server leads")
-            : verb("stop \(words)") + " && " + verb("replace \(words)")
+            : "\(command(.stop, odd)) && \(command(.replace, odd))"
                 + "   # the new server copies the tree of the majority"
         return [
             Finding(

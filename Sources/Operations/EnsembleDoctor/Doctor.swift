@@ -13,7 +13,7 @@ package struct Doctor: Sendable {
         var facts = facts
         if facts.isRestoreInterrupted {
             // The restore replaces damaged data.
-            for place in facts.servers.indices { facts.servers[place].damage = nil }
+            for index in facts.servers.indices { facts.servers[index].damage = nil }
         }
         let doctor = Doctor(facts: facts)
         if let finding = doctor.examineRecovery() { return [finding] }
@@ -25,8 +25,8 @@ package struct Doctor: Sendable {
             + facts.obstacles.map { text in
                 Finding(
                     "cannot-start", .error, text,
-                    remedy: "aviary up \(doctor.word(facts.specFile ?? ""))   # after you have "
-                        + "corrected that")
+                    remedy: "\(run: .up, doctor.word(facts.specFile ?? ""))   # after you have "
+ + "corrected that")
             }
         let isLost = doctor.isDataOfMajorityLost
         let findings = (isLost ? doctor.withoutEmptyStarts(all) : all) + known
@@ -46,9 +46,7 @@ package struct Doctor: Sendable {
     private func withoutEmptyStarts(_ findings: [Finding]) -> [Finding] {
         let lost = Set(facts.servers.filter(\.hasLostData).map(\.id))
         return findings.map { finding in
-            let isStart = ["start", "restart", "replace"].contains {
-                finding.remedy.hasPrefix("aviary \($0) ")
-            }
+            let isStart = finding.isStart
             // A finding without a server can concern several of them.
             let isEmptyStart =
                 finding.server.map { lost.contains($0) && (isStart || finding.repair != nil) }
@@ -74,8 +72,7 @@ package struct Doctor: Sendable {
                 Finding(
                     "host-unreachable", .error, server: server.id,
                     "server \(server.id) cannot be checked: \(problem)",
-                    remedy: verb("status") + "   # are the others enough? Then repair "
-                        + "its host")
+                    remedy: command(.status) + "   # are the others enough? Then repair its host")
             ]
         }
         if facts.isPlanned {

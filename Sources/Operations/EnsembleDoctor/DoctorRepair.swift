@@ -1,19 +1,27 @@
+// The repairs of `doctor --fix`.
+
 internal import Ensembles
 internal import ServerHosts
 internal import Specs
 internal import Storage
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 extension ManagedEnsemble {
+    /// Makes the repairs that the findings offer, and tells `report` of each; false if there is none.
+    package mutating func repair(_ findings: [Finding], report: (String) -> Void) throws -> Bool {
+        let repairs = findings.compactMap(\.repair)
+        guard !repairs.isEmpty else { return false }
+        try exclusively(for: "doctor") { ensemble in
+            for repair in repairs {
+                report(repair.text)
+                try ensemble.carryOut(repair)
+            }
+        }
+        _ = wait(seconds: 10, until: \.isReady)
+        return true
+    }
+
     /// Carries out the repair that a finding offers; no repair can cost data or the quorum.
-    package mutating func carryOut(_ repair: Finding.Repair) throws {
+    private mutating func carryOut(_ repair: Finding.Repair) throws {
         switch repair {
         case .writeMyID(let id):
             guard let server = servers.first(where: { $0.server.id == id }) else { return }
@@ -28,11 +36,23 @@ extension ManagedEnsemble {
         case .start(let id): _ = try start(id)
         case .resume(let id):
             guard let server = servers.first(where: { $0.server.id == id }) else { return }
-            try ServerProcess(server).signal(SIGCONT)
+            try ServerProcess(server).signal(Signal.resume.number)
         case .makePrivate(let path):
-            guard unsafe chmod(path, mode_t(0o600)) == 0 else {
+            do { try Files.setMode(0o600, of: path) } catch {
                 throw StorageError(.permission, "its permissions cannot be changed", path: path)
             }
+        }
+    }
+}
+
+extension Finding.Repair {
+    fileprivate var text: String {
+        switch self {
+        case .writeMyID(let id): "write the myid file of server \(id)"
+        case .makeDirectory(let path): "create \(path)"
+        case .start(let id): "start server \(id)"
+        case .resume(let id): "resume server \(id)"
+        case .makePrivate(let path): "make \(path) unreadable to other users"
         }
     }
 }

@@ -12,7 +12,7 @@ internal import Storage
 ///
 /// A visit changes nothing. It only writes a file of a few kilobytes to measure the disk, and
 /// deletes it.
-package struct DoctorVisit {
+struct DoctorVisit {
     private let ensemble: ManagedEnsemble
     /// Whether the visit only reads, because it is repeated while the ensemble works.
     ///
@@ -20,14 +20,13 @@ package struct DoctorVisit {
     /// server that starts at this moment would find its port in use.
     private let isPassive: Bool
 
-    /// Prepares a visit to `ensemble`.
-    package init(_ ensemble: ManagedEnsemble, isPassive: Bool = false) {
+    init(_ ensemble: ManagedEnsemble, isPassive: Bool = false) {
         self.ensemble = ensemble
         self.isPassive = isPassive
     }
 
     /// Collects the present facts.
-    package func facts() throws -> DoctorFacts {
+    func facts() throws -> DoctorFacts {
         let status = ensemble.status()
         let lags = status.lags { ensemble.status() }
         // After an interrupted change, running servers may still need the settings of the desired
@@ -36,7 +35,7 @@ package struct DoctorVisit {
         let spec = ensemble.spec.adoptingSettings(of: wanted)
         let given = ensemble.folder.given(of: ensemble.spec)
         let servers = ensemble.servers.map { folder in
-            var facts = look(at: folder)
+            var facts = observe(folder)
             if facts.unreachable == nil {
                 let server = spec.servers.first { $0.id == facts.id } ?? folder.server
                 let pending =
@@ -65,7 +64,7 @@ package struct DoctorVisit {
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.treeGroups = status.treeGroups()
         facts.canGrow = ensemble.spec.runtime != .ssh
-        if ensemble.spec.runtime == .process { facts.openFilesMax = MachineProbe.openFilesMax }
+        if ensemble.spec.runtime == .process { facts.openFilesMax = OwnProcess.openFilesMax }
         if ensemble.folder.operatorCredential != nil {
             let file = ensemble.folder.path + "/operator"
             facts.credentialFile = file
@@ -86,7 +85,7 @@ package struct DoctorVisit {
 
     // MARK: One server
 
-    private func look(at folder: ServerFolder) -> ServerFacts {
+    private func observe(_ folder: ServerFolder) -> ServerFacts {
         var facts = ServerFacts(id: folder.server.id, directory: folder.path)
         facts.host = folder.server.host
         let process = ServerProcess(folder)

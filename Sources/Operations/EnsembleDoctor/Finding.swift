@@ -1,5 +1,6 @@
 package import EnsemblePlan
 package import Formats
+package import Messages
 
 /// A problem, or a risk of one: what is wrong, why it matters, and the command that repairs it.
 package struct Finding: Equatable, Sendable {
@@ -36,20 +37,24 @@ package struct Finding: Equatable, Sendable {
     /// The problem in one sentence.
     package var text: String
     /// The command to type next.
-    package var remedy: String
+    package var remedy: Message
     /// The repair that `--fix` makes; nil if there is none.
     package var repair: Repair?
+    /// Whether the remedy starts a server at once.
+    let isStart: Bool
 
+    /// `preparation` is the beginning of the remedy: what the user does before aviary's command.
     init(
-        _ code: String, _ severity: Severity, server: Int? = nil, _ text: String, remedy: String,
-        repair: Repair? = nil
+        _ code: String, _ severity: Severity, server: Int? = nil, _ text: String,
+        preparation: String = "", remedy: Message, repair: Repair? = nil
     ) {
         self.code = code
         self.severity = severity
         self.server = server
         self.text = text
-        self.remedy = remedy
+        self.remedy = Message(preparation) + remedy
         self.repair = repair
+        isStart = preparation.isEmpty && [.start, .restart, .replace].contains(remedy.remedies.first?.subcommand)
     }
 
     /// The finding as JSON; Documentation/LAUNCHER.md lists the fields.
@@ -58,14 +63,14 @@ package struct Finding: Equatable, Sendable {
             JSONValue.Field("code", .string(code)),
             JSONValue.Field("severity", .string(severity.rawValue)),
             JSONValue.Field("server", JSONValue(server)), JSONValue.Field("text", .string(text)),
-            JSONValue.Field("remedy", .string(remedy)),
+            JSONValue.Field("remedy", .string(remedy.plainText)),
             JSONValue.Field("canFix", .bool(repair != nil)),
         ])
     }
 }
 
 extension Finding.Severity {
-    /// The place among the findings.
+    /// The rank among the findings.
     var rank: Int {
         switch self {
         case .error: 0

@@ -17,10 +17,10 @@ enum ServerClock {
         guard let adminPort else { return nil }
         let question = FourLetterClient.Question(
             word: "GET /commands/ruok HTTP/1.0\r\n\r\n", host: server.host, port: adminPort)
-        let asked = MachineProbe.time
+        let asked = WallClock.seconds()
         let answer = FourLetterClient.ask([question])[0]
         guard let answer, let date = date(in: answer) else { return nil }
-        var fact = ClockFact(date + 0.5, from: asked, to: MachineProbe.time)
+        var fact = ClockFact(date + 0.5, from: asked, to: WallClock.seconds())
         fact.doubt += 0.5
         return fact
     }
@@ -51,11 +51,11 @@ enum ServerClock {
     private static func askForSession(_ server: ServerFacts) async -> ClockFact? {
         let place = ServerAddress(host: server.host, port: server.port)
         let client = ZooKeeperClient(ConnectString(servers: [place]), timeout: 6000)
-        let asked = MachineProbe.time
+        let asked = WallClock.seconds()
         var fact: ClockFact?
         do {
             try await client.waitUntilConnected(patience: .seconds(3))
-            let answered = MachineProbe.time
+            let answered = WallClock.seconds()
             // After this answer the client knows the session, and the server lists it.
             _ = try await client.exists("/")
             let question = FourLetterClient.Question(

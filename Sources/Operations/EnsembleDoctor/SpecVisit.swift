@@ -19,7 +19,7 @@ package struct SpecVisit {
     ///
     /// `binary` starts its servers. If it is given, the servers also try to read the files that
     /// their settings name.
-    package init(
+    init(
         _ spec: EnsembleSpec, file: String, home: EnsembleHome, binary: String? = nil
     ) {
         self.binary = binary
@@ -29,23 +29,23 @@ package struct SpecVisit {
     }
 
     /// Collects the present facts.
-    package mutating func facts() async throws -> DoctorFacts {
+    mutating func facts() async throws -> DoctorFacts {
         let obstacles = spec.runtime == .external ? [] : prepare()
         var facts = DoctorFacts(
             ensemble: spec.name, wanted: try spec.membership(), servers: [])
         facts.specFile = file
         if spec.runtime == .external {
             facts.isExternal = true
-            lookAtRunning(&facts)
-            for place in facts.servers.indices where facts.servers[place].mode != nil {
-                facts.servers[place].clock = await ServerClock.ask(
-                    facts.servers[place], adminPort: folders[place].server.ports.admin)
+            observeRunning(&facts)
+            for index in facts.servers.indices where facts.servers[index].mode != nil {
+                facts.servers[index].clock = await ServerClock.ask(
+                    facts.servers[index], adminPort: folders[index].server.ports.admin)
             }
         } else {
             facts.isPlanned = true
-            if spec.runtime == .process { facts.openFilesMax = MachineProbe.openFilesMax }
+            if spec.runtime == .process { facts.openFilesMax = OwnProcess.openFilesMax }
             facts.identity = home.folder(spec.name).identity
-            facts.servers = folders.map { lookAhead($0) }
+            facts.servers = folders.map { observePlanned($0) }
             rehearse(&facts)
             let taken = facts.servers.flatMap(\.takenPorts).map { "port \($0.port)," }
             facts.obstacles = obstacles.filter { text in !taken.contains { text.contains($0) } }
@@ -68,13 +68,13 @@ package struct SpecVisit {
                     }
                 }
                 spec = folder.startable(folder.meaning(of: spec), known: known).spec
-                for place in spec.servers.indices {
-                    let server = spec.servers[place]
+                for index in spec.servers.indices {
+                    let server = spec.servers[index]
                     guard let old = known.servers.first(where: { $0.id == server.id }) else {
                         continue
                     }
-                    spec.servers[place].ports = server.ports(after: old.ports) { $1 }
-                    for port in spec.servers[place].ports.all where !old.ports.all.contains(port) {
+                    spec.servers[index].ports = server.ports(after: old.ports) { $1 }
+                    for port in spec.servers[index].ports.all where !old.ports.all.contains(port) {
                         guard spec.runtime == .process, MachineProbe.isTaken(port) else {
                             continue
                         }
@@ -82,7 +82,7 @@ package struct SpecVisit {
                             "port \(port), a port of server \(server.id), is taken by another "
                                 + "program: 'ss -tanp sport = :\(port)' shows it")
                     }
-                    spec.servers[place].arePortsChosen = true
+                    spec.servers[index].arePortsChosen = true
                 }
             } else {
                 // The finding about its hosts explains it.
@@ -100,7 +100,7 @@ package struct SpecVisit {
 
     // MARK: Servers that are not started yet
 
-    private func lookAhead(_ folder: ServerFolder) -> ServerFacts {
+    private func observePlanned(_ folder: ServerFolder) -> ServerFacts {
         var facts = ServerFacts(id: folder.server.id, directory: folder.path)
         facts.host = folder.server.host
         let parsed = ServerConfiguration.parse(
@@ -136,12 +136,12 @@ package struct SpecVisit {
     private func rehearse(_ facts: inout DoctorFacts) {
         guard spec.runtime == .process, let binary else { return }
         var tried: [[ConfigEntry]] = []
-        for (place, folder) in folders.enumerated() where !facts.servers[place].isRunning {
+        for (index, folder) in folders.enumerated() where !facts.servers[index].isRunning {
             let settings = spec.config + folder.server.config
             guard !tried.contains(settings) else { continue }
             tried.append(settings)
-            let known = facts.servers[place].problems.map(\.message)
-            facts.servers[place].problems += StartRehearsal(folder, binary: binary).problems()
+            let known = facts.servers[index].problems.map(\.message)
+            facts.servers[index].problems += StartRehearsal(folder, binary: binary).problems()
                 .filter { problem in !known.contains { problem.message.contains($0) } }
         }
     }
@@ -166,7 +166,7 @@ package struct SpecVisit {
 
     // MARK: Servers that another tool starts
 
-    private func lookAtRunning(_ facts: inout DoctorFacts) {
+    private func observeRunning(_ facts: inout DoctorFacts) {
         let folders = folders
         let spec = spec
         let status = EnsembleStatus.external(spec)

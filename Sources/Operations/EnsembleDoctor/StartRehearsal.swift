@@ -9,14 +9,6 @@ internal import ServerHosts
 internal import Specs
 internal import Storage
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A start that ends before the server serves clients.
 struct StartRehearsal {
     private let folder: ServerFolder
@@ -38,8 +30,7 @@ struct StartRehearsal {
             })
         else { return [] }
         let mark = String(UInt64.random(in: .min ... .max), radix: 36)
-        let parent = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? "/tmp"
-        let path = "\(parent)/aviary-check-\(mark)"
+        let path = "\(Files.temporaryFolder)/aviary-check-\(mark)"
         defer { try? FileTree.remove(path, in: POSIXFileSystem()) }
         let held = (0..<3).compactMap {
             PortReservation.take(21_811 + 7 * $0, isLoopback: true, orAny: true)

@@ -16,9 +16,9 @@ private func finding(_ change: (inout DoctorFacts) -> Void) throws -> Finding? {
 @Test func `a missing backup is a hint, because ensembles for tests need none`() throws {
     let missing = try #require(try finding { $0.backup = .missing })
     #expect(missing.severity == .hint)
-    #expect(missing.remedy == "aviary backup DIR --ensemble local")
+    #expect(missing.remedy.plainText == "aviary backup DIR --ensemble local")
     let external = try finding { ($0.backup, $0.specFile) = (.missing, "zk.yaml") }
-    #expect(external?.remedy == "aviary backup DIR --spec zk.yaml")
+    #expect(external?.remedy.plainText == "aviary backup DIR --spec zk.yaml")
 }
 
 @Test func `an observer that is no member is probably a backup on another machine`() throws {
@@ -31,5 +31,5 @@ private func finding(_ change: (inout DoctorFacts) -> Void) throws -> Finding? {
     #expect(stopped?.severity == .warning)
     // Without its limit, the backup would grow without end.
     #expect(
-        stopped?.remedy == "aviary backup /b --ensemble local --keep 7d --command 'cat >/c'")
+        stopped?.remedy.plainText == "aviary backup /b --ensemble local --keep 7d --command 'cat >/c'")
 }

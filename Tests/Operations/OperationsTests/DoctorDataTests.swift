@@ -16,13 +16,13 @@ struct DoctorDataTests {
             (facts.servers[place].hasSnapshot, facts.servers[place].hasLog) = (false, false)
         }
         let finding = Doctor.examine(facts).first { $0.code == "no-quorum" }
-        #expect(finding?.remedy.hasPrefix("aviary recover") == true)
+        #expect(finding?.remedy.plainText.hasPrefix("aviary recover") == true)
     }
 
     @Test("if the disks of a majority cannot be seen, the remedy also names the recovery")
     func hiddenMajority() {
         func remedy(_ facts: DoctorFacts) -> String {
-            Doctor.examine(facts).first { $0.code == "no-quorum" }?.remedy ?? ""
+            Doctor.examine(facts).first { $0.code == "no-quorum" }?.remedy.plainText ?? ""
         }
         var facts = DoctorTests.healthy
         for place in [0, 1] { DoctorTests.stop(&facts.servers[place]) }
@@ -46,7 +46,7 @@ struct DoctorDataTests {
         }
         let findings = Doctor.examine(facts)
         #expect(findings.first?.code == "no-quorum")
-        #expect(findings.first?.remedy.hasPrefix("aviary recover ") == true)
+        #expect(findings.first?.remedy.plainText.hasPrefix("aviary recover ") == true)
         #expect(findings.compactMap(\.repair) == [.start(server: 1)])
         // Before its first leader, an ensemble has nothing to lose.
         facts.hasBegun = false
@@ -69,7 +69,7 @@ struct DoctorDataTests {
             Set(findings.map(\.code)).isSuperset(
                 of: ["no-quorum", "server-silent", "server-down", "zoo-cfg-edited"]))
         for finding in findings {
-            #expect(finding.remedy.hasPrefix("aviary recover "), "\(finding)")
+            #expect(finding.remedy.plainText.hasPrefix("aviary recover "), "\(finding)")
             #expect(finding.repair == nil)
         }
     }
@@ -84,15 +84,15 @@ struct DoctorDataTests {
         facts.isRestoreInterrupted = true
         let findings = Doctor.examine(facts)
         #expect(findings.first?.code == "restore-interrupted")
-        #expect(findings.first?.remedy.hasPrefix("aviary up -e local ") == true)
+        #expect(findings.first?.remedy.plainText.hasPrefix("aviary up -e local ") == true)
         #expect(
             !findings.contains {
-                $0.remedy.contains("aviary recover") || $0.remedy.contains("aviary replace")
+                $0.remedy.plainText.contains("aviary recover") || $0.remedy.plainText.contains("aviary replace")
             })
         // A server that runs has the former data and must stop first.
         facts.servers[2].isRunning = true
         #expect(
-            Doctor.examine(facts).first?.remedy.hasPrefix(
+            Doctor.examine(facts).first?.remedy.plainText.hasPrefix(
                 "aviary down -e local && aviary up -e local ") == true)
     }
 
@@ -112,7 +112,7 @@ struct DoctorDataTests {
         let findings = Doctor.examine(facts)
         #expect(findings.map(\.code) == ["recovery-interrupted"])
         #expect(
-            findings.first?.remedy.hasPrefix("aviary recover --lost 2,3 --accept-loss -e local ")
+            findings.first?.remedy.plainText.hasPrefix("aviary recover --lost 2,3 --accept-loss -e local ")
                 == true)
     }
 
@@ -123,7 +123,7 @@ struct DoctorDataTests {
             for place in damaged + stopped { DoctorTests.stop(&facts.servers[place]) }
             for place in damaged { facts.servers[place].damage = "/d/version-2/log.1: holds 7" }
             return Dictionary(
-                Doctor.examine(facts).map { ($0.code, $0.remedy) }, uniquingKeysWith: { $1 })
+                Doctor.examine(facts).map { ($0.code, $0.remedy.plainText) }, uniquingKeysWith: { $1 })
         }
         let one = remedies(damaged: [0])
         #expect(one["data-damaged"]?.hasPrefix("aviary replace 1 ") == true)

@@ -27,7 +27,7 @@ private func findings(_ change: (inout DoctorFacts) -> Void) -> [Finding] {
     let port = try #require(found.first { $0.code == "port-taken" })
     #expect(
         port.text == "port 2181, the client port of server 1, is taken by server 3 of beta")
-    #expect(port.remedy == "aviary down --ensemble beta")
+    #expect(port.remedy.plainText == "aviary down --ensemble beta")
 }
 
 @Test func `a failed start is explained even if the other servers were stopped with it`()

@@ -253,7 +253,7 @@ struct DoctorTests {
         let foreign = found { DoctorTests.own(&$0.servers[1], ensemble: "other.2") }
         #expect(foreign?.code == "data-foreign")
         #expect(
-            foreign?.remedy.hasPrefix(
+            foreign?.remedy.plainText.hasPrefix(
                 "mv /var/local/2/data /var/local/2/data.other && aviary start 2 -e local") ?? false)
         // Two servers that have each other's data get the command that exchanges it.
         let swapped = found {
@@ -261,7 +261,7 @@ struct DoctorTests {
             DoctorTests.own(&$0.servers[1], server: 1)
         }
         #expect(
-            swapped?.remedy == "mv /var/local/1/data /var/local/1/data.2 && mv /var/local/2/data "
+            swapped?.remedy.plainText == "mv /var/local/1/data /var/local/1/data.2 && mv /var/local/2/data "
                 + "/var/local/1/data && mv /var/local/1/data.2 /var/local/2/data")
         // A configuration that is newer than the removal contains the server again.
         let later = found {
@@ -340,7 +340,7 @@ struct DoctorTests {
         facts.specFile = "theirs.yaml"
         facts.servers[1].mode = nil
         facts.wanted.members.removeLast()
-        let remedies = Doctor.examine(facts).map(\.remedy)
+        let remedies = Doctor.examine(facts).map(\.remedy.plainText)
         #expect(remedies.contains { $0.hasPrefix("aviary apply theirs.yaml") })
         #expect(!remedies.contains { $0.contains(" -e ") || $0.contains("logs") })
     }

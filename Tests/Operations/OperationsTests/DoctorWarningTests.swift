@@ -37,9 +37,9 @@ struct DoctorWarningTests {
     @Test func `no server is given up unless a majority agrees`() {
         var facts = DoctorTests.healthy
         facts.treeGroups = [[1], [3]]
-        #expect(Doctor.examine(facts).first?.remedy.hasPrefix("# choose") == true)
+        #expect(Doctor.examine(facts).first?.remedy.plainText.hasPrefix("# choose") == true)
         DoctorTests.stop(&facts.servers[1])
         let finding = Doctor.examine(facts).first { $0.code == "tree-differs" }
-        #expect(finding?.remedy == "aviary start 2 -e local")
+        #expect(finding?.remedy.plainText == "aviary start 2 -e local")
     }
 }

@@ -14,7 +14,7 @@ struct FindingText {
         self.shownBefore = shownBefore
     }
 
-    /// Shows the findings; the verb fails if one of them is an error.
+    /// Shows the findings; the command fails if one of them is an error.
     func show(_ output: OutputOptions) throws {
         // Programs take an empty list as a sign of health, so hints are only for people.
         output.show(.list(findings.filter { $0.severity != .hint }.map(\.json)), text)
@@ -30,24 +30,21 @@ struct FindingText {
         let errors = findings.count { $0.severity == .error }
         let warnings = findings.count { $0.severity == .warning } + shownBefore
         var lines: [String] = []
-        var shown: Set<String> = []
+        var shown: Set<Message> = []
         for remedy in findings.map(\.remedy) where shown.insert(remedy).inserted {
             lines += findings.filter { $0.remedy == remedy }.map { mark($0.severity) + $0.text }
-            lines.append("         \(remedy)")
+            lines.append("         \(remedy.plainText)")
         }
         guard findings.contains(where: { $0.severity != .hint }) else {
             let end =
                 shownBefore == 0
-                ? "nothing is wrong" : "\(FindingText.count(shownBefore, "warning")), no error"
+                ? "nothing is wrong" : "\(shownBefore.counted("warning")), no error"
             return (lines + [end]).joined(separator: "\n")
         }
         let mendable = findings.count { $0.repair != nil }
-        let hint = mendable > 0 ? "; 'aviary doctor --fix' repairs \(mendable)" : ""
-        return
-            (lines + [
-                "\(FindingText.count(errors, "error")), "
-                    + "\(FindingText.count(warnings, "warning"))\(hint)"
-            ]).joined(separator: "\n")
+        let hint: Message = mendable > 0 ? "; '\(run: .doctor, "--fix")' repairs \(mendable)" : ""
+ lines.append("\(errors.counted("error")), \(warnings.counted("warning"))" + hint.plainText)
+ return lines.joined(separator: "\n")
     }
 
     private func mark(_ severity: Finding.Severity) -> String {
@@ -55,19 +52,5 @@ struct FindingText {
         let word = severity == .error ? "error    " : "warning  "
         guard Program.isColoured else { return word }
         return "\u{1b}[\(severity == .error ? 31 : 33)m\(word)\u{1b}[0m"
-    }
-
-    private static func count(_ number: Int, _ noun: String) -> String {
-        "\(number) \(noun)\(number == 1 ? "" : "s")"
-    }
-
-    static func describe(_ repair: Finding.Repair) -> String {
-        switch repair {
-        case .writeMyID(let id): "write the myid file of server \(id)"
-        case .makeDirectory(let path): "create \(path)"
-        case .start(let id): "start server \(id)"
-        case .resume(let id): "resume server \(id)"
-        case .makePrivate(let path): "make \(path) unreadable to other users"
-        }
     }
 }

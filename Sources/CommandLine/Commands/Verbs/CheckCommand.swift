@@ -22,12 +22,8 @@ struct CheckCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             let (read, warningCount) = try SpecFile.examine(spec)
-            var visit = SpecVisit(
-                read, file: spec, home: place.home,
-                binary: Program.path)
-            var facts = try await visit.facts()
-            facts.readCertificates(of: read)
-            let findings = Doctor.examine(facts)
+            let findings = try await Doctor.check(
+                read, file: spec, in: place.home, binary: Program.path)
             try FindingText(findings, shownBefore: warningCount).show(output)
         }
     }

@@ -28,50 +28,25 @@ struct DoctorCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await Program.run {
+            let home = ensemble.place.home
             var options = ensemble
             if let spec {
                 let running = try await ExistingServers.running(at: spec)
                 let (read, warningCount) = try running.map { ($0, 0) } ?? SpecFile.examine(spec)
                 if read.runtime == .external {
                     // Servers that aviary did not start cannot be repaired from here.
-                    var visit = SpecVisit(read, file: spec, home: ensemble.place.home)
-                    var facts = try await visit.facts()
-                    facts.lookForBackups(in: ensemble.place.home)
-                    // A backup needs a spec, so an address says nothing about one.
-                    let findings = Doctor.examine(facts).filter {
-                        running == nil || $0.code != "no-backup"
-                    }
+                    let findings = try await Doctor.examine(
+                        external: read, source: spec, isAddress: running != nil, in: home)
                     return try FindingText(findings, shownBefore: warningCount).show(output)
                 }
                 options.name = options.name ?? read.name
             }
             var found = try options.find()
-            var findings = try examine(found)
-            if fix {
-                let repairs = findings.compactMap(\.repair)
-                if !repairs.isEmpty {
-                    try found.exclusively(for: "doctor") { found in
-                        for repair in repairs { try mend(repair, &found) }
-                    }
-                }
-                if !repairs.isEmpty {
-                    _ = found.wait(seconds: 10, until: \.isReady)
-                    findings = try examine(found)
-                }
+            var findings = try Doctor.examine(found, in: home)
+            if fix, try found.repair(findings, report: { Program.note("fixing: \($0)") }) {
+                findings = try Doctor.examine(found, in: home)
             }
             try FindingText(findings).show(output)
         }
-    }
-
-    private func examine(_ found: ManagedEnsemble) throws -> [Finding] {
-        var facts = try DoctorVisit(found).facts()
-        facts.lookForBackups(of: found.folder, in: ensemble.place.home)
-        facts.readCertificates(of: found)
-        return Finding.shadowedPorts(of: found) + Doctor.examine(facts)
-    }
-
-    private func mend(_ repair: Finding.Repair, _ found: inout ManagedEnsemble) throws {
-        Program.note("fixing: \(FindingText.describe(repair))")
-        try found.carryOut(repair)
     }
 }

@@ -5,14 +5,14 @@ import ServerHosts
 import Specs
 
 /// Lets the doctor examine the ensemble to which a running server belongs, for its console.
-struct OwnExamination: Sendable {
+package struct OwnExamination: Sendable {
     /// The path of the server's zoo.cfg: `HOME/ENSEMBLE/ID/zoo.cfg` if the launcher has started it.
     private let path: String
 
-    init(of configurationPath: String) { path = Program.absolute(configurationPath) }
+    package init(of configurationPath: String) { path = Files.absolute(configurationPath) }
 
     /// Returns the findings; nil if the launcher of this machine has not started the server.
-    func findings() -> [ConsoleFinding]? {
+    package func findings() -> [ConsoleFinding]? {
         let parts = path.split(separator: "/")
         guard parts.count > 3, let id = Int(parts[parts.count - 2]) else { return nil }
         let home = EnsembleHome("/" + parts.dropLast(3).joined(separator: "/"))
@@ -25,14 +25,14 @@ struct OwnExamination: Sendable {
     }
 
     /// Returns the findings about an ensemble of this machine's launcher; nil if its files cannot be read.
-    static func findings(of spec: EnsembleSpec, in folder: EnsembleFolder) -> [ConsoleFinding]? {
+    package static func findings(of spec: EnsembleSpec, in folder: EnsembleFolder) -> [ConsoleFinding]? {
         let ensemble = ManagedEnsemble(checking: spec, in: folder)
         guard var facts = try? DoctorVisit(ensemble, isPassive: true).facts() else { return nil }
         facts.readCertificates(of: ensemble)
         return Doctor.examine(facts).map { finding in
             ConsoleFinding(
                 code: finding.code, isError: finding.severity == .error, server: finding.server,
-                text: finding.text, remedy: finding.remedy)
+                text: finding.text, remedy: finding.remedy.plainText)
         }
     }
 }

@@ -1,0 +1,127 @@
+// The examinations of `doctor` and `check`: each collects facts, and lets the doctor judge them.
+
+internal import Backups
+package import Ensembles
+internal import ServerDriver
+internal import ServerHosts
+package import Specs
+internal import Storage
+internal import SystemCalls
+
+extension Doctor {
+    /// Examines an ensemble that the launcher has started.
+    package static func examine(_ ensemble: ManagedEnsemble, in home: EnsembleHome) throws -> [Finding] {
+        var facts = try DoctorVisit(ensemble).facts()
+        facts.findBackups(of: ensemble.folder, in: home)
+        facts.readCertificates(of: ensemble)
+        return shadowedPorts(of: ensemble) + examine(facts)
+    }
+
+    /// Examines servers that another tool starts.
+    ///
+    /// `source` is their spec file, or with `isAddress` the address of one of them.
+    package static func examine(
+        external spec: EnsembleSpec, source: String, isAddress: Bool, in home: EnsembleHome
+    ) async throws -> [Finding] {
+        var visit = SpecVisit(spec, file: source, home: home)
+        var facts = try await visit.facts()
+        facts.findBackups(in: home)
+        // A backup needs a spec, so an address says nothing about one.
+        if isAddress, facts.backup == .missing { facts.backup = nil }
+        return examine(facts)
+    }
+
+    /// Finds what would stop `binary` from starting the servers of a spec.
+    package static func check(
+        _ spec: EnsembleSpec, file: String, in home: EnsembleHome, binary: String
+    ) async throws -> [Finding] {
+        var visit = SpecVisit(spec, file: file, home: home, binary: binary)
+        var facts = try await visit.facts()
+        facts.readCertificates(of: spec)
+        return examine(facts)
+    }
+
+    /// Returns the warnings about the certificates of servers on this machine, and whether one between
+    /// the servers has expired.
+    package static func examineCertificates(
+        of spec: EnsembleSpec, in ensemble: EnsembleFolder
+    ) -> (warnings: [String], hasExpiredForPeers: Bool) {
+        guard spec.runtime == .process else { return ([], false) }
+        var texts: [String] = []
+        var hasExpired = false
+        for folder in ServerFolder.all(of: spec, in: ensemble.path) {
+            let settings = ServerConfiguration.parse(
+                folder.configurationText, file: folder.configurationPath
+            ).configuration
+            let watch = CertificateWatch(settings, in: POSIXFileSystem())
+            let new = watch.warnings.map(\.text).filter { !texts.contains($0) }
+            texts += new
+            if settings.usesQuorumTLS, watch.hasExpiredForPeers { hasExpired = true }
+        }
+        return (texts, hasExpired)
+    }
+
+    /// Returns a finding for each running server whose client port another program has at `::1`.
+    private static func shadowedPorts(of ensemble: ManagedEnsemble) -> [Finding] {
+        ensemble.servers.filter { ServerProcess($0).pid != nil && $0.isClientPortShadowed }.map {
+            let port = $0.server.ports.client
+            return Finding(
+                "port-taken", .error, server: $0.server.id,
+                "another program answers at [::1]:\(port), so clients of localhost:\(port) may "
+                    + "reach it instead of server \($0.server.id)",
+                remedy: "ss -tanp sport = :\(port)   # shows the program; stop it")
+        }
+    }
+}
+
+extension DoctorFacts {
+    /// Finds the backups that were begun on this machine.
+    ///
+    /// `folder` is that of an ensemble of the launcher. Backups of others are found by their members.
+    fileprivate mutating func findBackups(of folder: EnsembleFolder? = nil, in home: EnsembleHome) {
+        let others = home.backups.filter { BackupStatus.isBackup($0, of: wanted) }
+        let known = (others + (folder?.backups ?? [])).compactMap { path in
+            BackupStatus.awaited(in: path).map { (path: path, status: $0) }
+        }
+        let now = Int64(WallClock.seconds() * 1000)
+        let running = known.filter { $0.status.runs(at: now) }
+        guard !running.isEmpty else {
+            // Without its folder, the user has given a backup up.
+            backup =
+                known.last.map { last in
+                    .stopped(folder: last.path, options: BackupOptions.read(in: last.path))
+                } ?? .missing
+            return
+        }
+        let lacks = running.compactMap { each in
+            each.status.lack(at: now).map { (each.path, $0) }
+        }
+        // One good backup is enough.
+        guard lacks.count == running.count, let (path, reason) = lacks.last else { return }
+        backup = .behind(folder: path, reason: reason)
+    }
+}
+
+// A server tells the dates of its certificates only while it serves, and an expired certificate can be
+// the reason why it does not. So the doctor reads the files.
+extension DoctorFacts {
+    /// Adds the warnings about the certificates of an ensemble of the launcher.
+    mutating func readCertificates(of ensemble: ManagedEnsemble) {
+        for index in servers.indices where servers[index].unreachable == nil {
+            let folder = ensemble.servers.first { $0.server.id == servers[index].id }
+            if let folder { readCertificates(at: index, in: folder.fileSystem) }
+        }
+    }
+
+    /// Adds the warnings about the certificates of a spec whose servers run on this machine.
+    mutating func readCertificates(of spec: EnsembleSpec) {
+        guard spec.runtime == .process else { return }
+        for index in servers.indices { readCertificates(at: index, in: POSIXFileSystem()) }
+    }
+
+    private mutating func readCertificates(at index: Int, in fileSystem: any FileSystem) {
+        let told = servers[index].warnings
+        let found = CertificateWatch(servers[index].settings, in: fileSystem).warnings
+        servers[index].warnings = told + found.filter { !told.contains($0) }
+    }
+}
