@@ -259,6 +259,8 @@ let package = Package(
                 "Ensembles", "Formats", "ServerHosts", "ServerProbes", "Specs", "Storage",
                 "SystemCalls",
             ]),
+        // Finds the console of an ensemble, relays a port to it, and opens it in a browser
+        module("Operations/ConsoleAccess", []),
 
         // MARK: CommandLine: arguments and output
 

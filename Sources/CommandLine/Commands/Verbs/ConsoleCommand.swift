@@ -34,21 +34,21 @@ struct ConsoleCommand: ParsableCommand {
             let status = found.status()
             guard status.servers.contains(where: { $0.mode != nil || $0.pid != nil }) else {
                 throw LauncherError(
-                    .unreachable,
-                    "\(found.folder.name) is stopped. Start it: aviary up --ensemble "
-                        + "\(found.folder.name)")
+.unreachable,
+                    "\(found.folder.name) is stopped. Start it: "
+ + "\(run: .up, "--ensemble", found.folder.name)")
             }
-            guard let place = try ConsolePlace.find(found)?.reachable(from: found.folder),
+            guard let place = try ConsolePlace.find(found)?.reachable(from: found.folder, binary: Program.path),
                 let address = place.address
             else {
                 throw LauncherError(
                     .unreachable,
                     "no running server of \(found.folder.name) has a console. It needs an admin port "
-                        + "that no other program has, and no aviary.console=off: aviary logs "
-                        + "--ensemble \(found.folder.name)")
+                        + "that no other program has, and no aviary.console=off: "
+ + "\(run: .logs, "--ensemble", found.folder.name)")
             }
             Program.show(address)
-            if !print, try open(address, found.folder) {
+            if !print, try Browser.openConsole(address, of: found.folder) {
                 return Program.note(
                     "Your browser opens it, signed in as the operator of \(found.folder.name).")
             } else if let host = Browser.remoteHost {
@@ -85,36 +85,9 @@ struct ConsoleCommand: ParsableCommand {
         }
         do { return try ensemble.find(name) } catch let error as LauncherError {
             guard name == nil, ensemble.name == nil else { throw error }
-            throw error.adding(
-                ". A server that you have started yourself has its console at "
+            throw LauncherError(error.code,
+ "\(error). A server that you have started yourself has its console at "
                     + "http://localhost:8080/console")
         }
-    }
-
-    /// Opens the page with the credential of the operator.
-    ///
-    /// Other users can see the command line of a browser. So the browser gets a file that only this
-    /// user can read, and the file leads to the page.
-    private func open(_ address: String, _ folder: EnsembleFolder) throws -> Bool {
-        let file = folder.path + "/console.html"
-        let credential = folder.operatorCredential?.authentication
-        try LauncherFile.write(ConsoleCommand.page(to: address, as: credential), to: file)
-        return Browser.open(file)
-    }
-
-    /// Returns a page that leads to the console, which takes the credential out of its address.
-    static func page(to address: String, as credential: String?) -> String {
-        let login = credential.map { "#login=\(PercentCoding.encode($0))" } ?? ""
-        // In a script, a text may not contain the end of the script.
-        let target = JSONValue.string(address + login).text
-            .split(separator: "<", omittingEmptySubsequences: false).joined(separator: "\\u003c")
-        return """
-            <!doctype html>
-            <meta charset="utf-8">
-            <meta name="referrer" content="no-referrer">
-            <title>Aviary</title>
-            <script>location.replace(\(target))</script>
-
-            """
     }
 }

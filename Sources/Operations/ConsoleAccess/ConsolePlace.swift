@@ -5,50 +5,50 @@ import ServerProbes
 import Specs
 
 /// The console of an ensemble: the page that one of its servers shows.
-struct ConsolePlace {
+package struct ConsolePlace {
     /// The server that shows the page.
-    let server: Int
-    private(set) var host: String
-    private(set) var port: Int
+    package let server: Int
+    private var host: String
+    package private(set) var port: Int
     private let scheme: String
     /// Whether a browser on this machine can open the page at once.
     ///
     /// Otherwise a relay leads there: the server is in a container, or answers only its own host.
-    private(set) var isDirect: Bool
+    private var isDirect: Bool
     private let isOnOtherHost: Bool
 
     /// The address for a browser on this machine; nil if it needs a relay.
-    var address: String? {
+    package var address: String? {
         isDirect ? "\(scheme)://\(ServerPlace(host: host, port: port).text)/console" : nil
     }
 
     /// The address in JSON.
     ///
     /// That of a server on another host works as soon as a tunnel or a relay leads there.
-    var plannedAddress: String? {
+    package var plannedAddress: String? {
         address ?? (isOnOtherHost ? "\(scheme)://localhost:\(port)/console" : nil)
     }
 
-    /// Returns the same page, behind a relay if it needs one.
+    /// Returns the same page, behind a relay if it needs one; `binary` runs the relay.
     ///
     /// A server on another host also gets the findings of this machine's doctor from now on.
-    func reachable(from folder: EnsembleFolder) throws -> ConsolePlace {
+    package func reachable(from folder: EnsembleFolder, binary: String) throws -> ConsolePlace {
         guard !isDirect else {
             // The page is of use without findings too, and then says where to get them.
             if isOnOtherHost {
-                _ = try? ConsoleRelay.start(to: port, of: server, folder, isOnlyForFindings: true)
+                _ = try? ConsoleRelay.start(to: port, of: server, folder, binary: binary, isOnlyForFindings: true)
             }
             return self
         }
         var place = self
-        place.port = try ConsoleRelay.start(to: port, of: server, folder)
+        place.port = try ConsoleRelay.start(to: port, of: server, folder, binary: binary)
         place.host = "localhost"
         place.isDirect = true
         return place
     }
 
     /// Finds the first running server that has a console; nil if there is none.
-    static func find(_ ensemble: ManagedEnsemble) -> ConsolePlace? {
+    package static func find(_ ensemble: ManagedEnsemble) -> ConsolePlace? {
         for case (let folder, let port?) in zip(ensemble.servers, ports(of: ensemble.servers)) {
             if let place = ConsolePlace(folder, port: port) { return place }
         }
@@ -74,7 +74,7 @@ struct ConsolePlace {
     }
 
     /// Whether the servers of this launcher will have a console.
-    static func isExpected(of ensemble: ManagedEnsemble) -> Bool {
+    package static func isExpected(of ensemble: ManagedEnsemble) -> Bool {
         ensemble.servers.contains { folder in
             // Another program can be an earlier release, or Apache ZooKeeper.
             guard folder.server.binary == nil else { return false }
@@ -104,7 +104,7 @@ struct ConsolePlace {
     }
 
     /// Returns the command that makes a port of another machine a port of the user's own one.
-    static func tunnel(_ port: Int, to host: String) -> String {
+    package static func tunnel(_ port: Int, to host: String) -> String {
         "ssh -L \(port):localhost:\(port) \(host)"
     }
 }

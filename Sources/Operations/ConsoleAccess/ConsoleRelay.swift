@@ -1,0 +1,130 @@
+import Ensembles
+import ServerHosts
+import ServerProbes
+
+/// The background process that leads a port of this machine to a console that it cannot reach directly.
+///
+/// It ends when no browser has used it for ten minutes, or when the server has moved. While a browser uses
+/// it, it tells the console what the doctor finds. With `isOnlyForFindings` it opens no port.
+package enum ConsoleRelay {
+    /// Seconds until it must have reached the server.
+    private static let timeout = 30.0
+    private static let idleSecondsMax = 600.0
+    private static let secondsBetweenChecks = 30.0
+
+    /// Starts `aviary console-relay`, or finds the one that runs; returns its port.
+    static func start(
+        to port: Int, of server: Int, _ folder: EnsembleFolder, binary: String,
+        isOnlyForFindings: Bool = false
+    ) throws -> Int {
+        let pipe: (read: CInt, write: CInt)
+        do { pipe = try Descriptor.makePipe() } catch { throw LauncherError("pipe: \(error)") }
+        defer { Descriptor.close(pipe.read) }
+        let home = folder.path.dropLast(folder.name.count + 1)
+        var words = [
+            "console-relay", String(server), String(port), "--ensemble", folder.name, "--dir",
+            home.isEmpty ? "/" : String(home),
+        ]
+        if isOnlyForFindings { words.append("--only-findings") }
+        do {
+            defer { Descriptor.close(pipe.write) }
+            _ = try Processes.spawn(binary, words, [(pipe.write, 1), (pipe.write, 2)])
+        } catch { throw LauncherError("\(binary): \(error)") }
+        let answer = firstLine(pipe.read)
+        guard let port = Int(answer) else {
+            let reason = answer.hasPrefix("aviary: ") ? String(answer.dropFirst(8)) : answer
+            throw LauncherError(
+.unreachable,
+                reason.isEmpty ? "the console cannot be reached within \(Int(timeout)) s" : reason)
+        }
+        return port
+    }
+
+    /// Reads a line; returns what there is at the end of the input, or when time is up.
+    private static func firstLine(_ descriptor: CInt) -> String {
+        let end = MonotonicClock.seconds() + timeout
+        var received: [UInt8] = []
+        while !received.contains(UInt8(ascii: "\n")), received.count < 1 << 16 {
+            let left = end - MonotonicClock.seconds()
+            guard left > 0, !Descriptor.wait(toRead: [descriptor], seconds: left).isEmpty,
+                let chunk = try? Descriptor.read(descriptor, count: 4096), !chunk.isEmpty
+            else { break }
+            received += chunk
+        }
+        return String(decoding: received.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+    }
+
+    // MARK: The process itself
+
+    /// Runs the relay, unless another one leads there, and tells `announce` the port.
+    ///
+    /// `waitForStop` waits for a second, and returns true if the relay must end.
+    package static func run(
+        to port: Int, of server: Int, _ ensemble: ManagedEnsemble, isOnlyForFindings: Bool,
+        announce: (String) -> Void, waitForStop: () -> Bool
+    ) throws {
+        guard let folder = ensemble.servers.first(where: { $0.server.id == server }) else {
+            throw LauncherError(.unreachable, "\(ensemble.folder.name) has no server \(server)")
+        }
+        let path = "\(ensemble.folder.path)/\(isOnlyForFindings ? "findings" : "console")-\(server)"
+        let lock: CInt
+        do { lock = try Descriptor.open(path, [.readWrite, .create], mode: 0o600) } catch {
+            throw LauncherError("\(path): \(error)")
+        }
+        defer { Descriptor.close(lock) }
+        guard Descriptor.tryLock(lock) else { return announce(try runningPort(in: path)) }
+        Descriptor.overwrite(lock, with: "")
+        let relay = isOnlyForFindings ? nil : try relay(to: port, of: folder)
+        Descriptor.overwrite(lock, with: "\(relay?.port ?? port)\n")
+        announce(String(relay?.port ?? port))
+        let examination = RelayedExamination(of: ensemble.folder, for: server, at: port)
+        keep(relay, examination, for: folder.server, of: ensemble.folder, waitForStop)
+    }
+
+    private static func relay(to port: Int, of folder: ServerFolder) throws -> PortRelay {
+ let server = folder.server.id
+        guard let relay = try PortRelay(to: port, at: folder.adminHost, of: folder) else {
+            throw LauncherError("server \(server) is on this machine, and needs no relay")
+        }
+        if let problem = relay.problem {
+            throw LauncherError(
+.unreachable,
+                "the console of server \(server) cannot be reached: \(problem)")
+        }
+        return relay
+    }
+
+    /// Returns the port of the relay that already leads there; it may be just beginning.
+    private static func runningPort(in path: String) throws -> String {
+        for _ in 0..<200 {
+            if let port = LauncherFile.firstLine(path) { return port }
+            MonotonicClock.sleep(milliseconds: 50)
+        }
+        throw LauncherError(
+.unreachable,
+            "another '\(run: .console)' has not reached the server within 10 s")
+    }
+
+    /// Returns when the relay is of no use any more.
+    private static func keep(
+        _ relay: PortRelay?, _ examination: RelayedExamination, for server: ServerSpec,
+        of folder: EnsembleFolder, _ waitForStop: () -> Bool
+) {
+        var lastUse = MonotonicClock.seconds()
+        var lastCheck = lastUse
+        while !waitForStop(), !folder.isGone {
+            let now = MonotonicClock.seconds()
+            let isInUse = relay?.isInUse ?? examination.isWatched
+            if isInUse { lastUse = now }
+            // Without a port, only the answer to the findings tells whether a page is open.
+            if isInUse || relay == nil { examination.renew() }
+            if now - lastUse > idleSecondsMax { break }
+            guard now - lastCheck > secondsBetweenChecks else { continue }
+            lastCheck = now
+            // The server can have moved. One that is only stopped comes back.
+            let present = (try? folder.load())??.servers.first { $0.id == server.id }
+            if present?.host != server.host || present?.ports.admin != server.ports.admin { break }
+        }
+        relay?.close()
+    }
+}
