@@ -13,7 +13,7 @@ extension EnsembleImport {
         _ paths: [String], name: String
     ) throws -> EnsembleImport {
         var files: [ConfigurationFile] = []
-        var notes: [String] = []
+        var notes: [Message] = []
         for path in paths {
             let reader = ConfigurationReader(try file(at: path))
             files.append(try reader.read(&notes))
@@ -33,11 +33,9 @@ extension EnsembleImport {
         if try fileSystem.exists(inside) { return inside }
         guard let names = try? fileSystem.list(path) else { return path }
         let others = names.filter { $0.hasSuffix(".cfg") || $0.hasSuffix(".conf") }.sorted()
-        let hint =
-            others.first.map { "aviary import \(ShellWord.quoted("\(path)/\($0)"))" }
-            ?? "aviary import ZOO_CFG"
+        let file = others.first.map { ShellWord.quoted("\(path)/\($0)") } ?? "ZOO_CFG"
         throw LauncherError(
-            .wrong, "There is no zoo.cfg in the folder \(path). Name the file itself: \(hint)")
+            .wrong, "There is no zoo.cfg in the folder \(path). Name the file itself: \(run: .import, file)")
     }
 }
 
@@ -52,7 +50,7 @@ private struct ConfigurationReader {
         path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     }
 
-    func read(_ notes: inout [String]) throws -> ConfigurationFile {
+    func read(_ notes: inout [Message]) throws -> ConfigurationFile {
         guard let text = try text(of: path) else {
             throw LauncherError(.wrong, "\(path) cannot be read: 'ls -l \(path)' shows why")
         }
@@ -63,7 +61,7 @@ private struct ConfigurationReader {
             throw LauncherError(
                 .wrong, all + "\nNo server would start from this file. Correct it first")
         }
-        notes += problems.map(\.description)
+        notes += problems.map { Message($0.description) }
         var file = ConfigurationFile(
             path: path, configuration: configuration, membership: configuration.membership)
         if let dynamic = configuration.dynamicConfigFile {
@@ -89,8 +87,8 @@ private struct ConfigurationReader {
             throw LauncherError(
                 .wrong,
                 "\(candidate) lists no server, but \(path) takes its members from it. Copy the "
-                    + "file from another server of the ensemble, or import that server: aviary "
-                    + "import HOST:PORT")
+                    + "file from another server of the ensemble, or import that server: "
+ + "\(run: .import, "HOST:PORT")")
         }
         throw LauncherError(
             .wrong,

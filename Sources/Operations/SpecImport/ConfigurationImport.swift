@@ -24,7 +24,7 @@ struct ConfigurationFile {
 struct ConfigurationImport {
     let name: String
     let files: [ConfigurationFile]
-    private var notes: [String] = []
+    private var notes: [Message] = []
 
     init(name: String, files: [ConfigurationFile]) {
         self.name = name
@@ -45,8 +45,8 @@ struct ConfigurationImport {
             guard files.count == 1 else {
                 throw LauncherError(
                     .wrong,
-                    "\(first.path) belongs to a standalone server. Import it alone: aviary import "
-                        + "\(first.path)")
+                    "\(first.path) belongs to a standalone server. Import it alone: "
+ + "\(run: .import, first.path)")
             }
             return standalone(first)
         }
@@ -74,7 +74,8 @@ struct ConfigurationImport {
         adopt(file, &server)
         notes.append(
             "\(file.path) belongs to a standalone server. To continue with its data: stop the "
-                + "server, then aviary up SPEC. To have three servers after that: aviary scale 3")
+                + "server, then \(run: .up, "SPEC"). To have three servers after that: "
+ + "\(run: .scale, 3)")
         var spec = EnsembleSpec(
             name: name, runtime: .process, config: entries(of: file), servers: [server])
         // The clients can be on any machine.

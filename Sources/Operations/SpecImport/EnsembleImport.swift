@@ -14,12 +14,11 @@ package struct EnsembleImport: Equatable, Sendable {
     /// Its runtime is `external`, or `process` for a standalone server.
     package var spec: EnsembleSpec
     /// Notes for the user, one a line.
-    package var notes: [String]
+    package var notes: [Message]
     /// The address that the user has named for each server, by its id.
     package var named: [Int: ServerAddress] = [:]
 
-    /// Creates an import.
-    package init(spec: EnsembleSpec, notes: [String] = []) {
+    package init(spec: EnsembleSpec, notes: [Message] = []) {
         self.spec = spec
         self.notes = notes
     }
@@ -72,12 +71,12 @@ package struct EnsembleImport: Equatable, Sendable {
         let (read, problems) = SpecParser.parse(
             spec.yaml, file: "the import", defaultName: spec.name)
         var result = self
-        result.notes += problems.filter { $0.severity == .warning }.map(\.message)
+        result.notes += problems.filter { $0.severity == .warning }.map { Message($0.message) }
         guard read == nil else { return result }
         let mistakes = problems.filter { $0.severity == .error }.map { "  \($0.message)" }
         throw LauncherError(
             .wrong,
-            "a spec cannot describe this ensemble:\n" + mistakes.joined(separator: "\n")
-                + "\n'aviary schema' prints the format of a spec")
+            "a spec cannot describe this ensemble:\n\(mistakes.joined(separator: "\n"))\n"
+ + "'\(run: .schema)' prints the format of a spec")
     }
 }

@@ -149,8 +149,8 @@ extension EnsembleImport {
         let text = addresses.servers.map(\.description).joined(separator: ",")
         throw LauncherError(
             .unreachable,
-            "no server answers at \(text) (\(error.message)). 'aviary cli -server \(text)' "
-                + "shows more. To import files instead: aviary import ZOO_CFG…")
+            "no server answers at \(text) (\(error.message)). '\(run: .cli, "-server", text)' "
+                + "shows more. To import files instead: \(run: .import, "ZOO_CFG…")")
     }
 
     /// Returns the members without a known client port that serve at the port of a named server.
@@ -224,7 +224,7 @@ extension EnsembleImport {
             throw LauncherError(
                 .failed,
                 "the server at \(alone.address) is standalone, so it has no members. Import its "
-                    + "file: aviary import ZOO_CFG")
+                    + "file: \(run: .import, "ZOO_CFG")")
         }
         guard let newest = found.max(by: { $0.members.version < $1.members.version }) else {
             return Membership(version: 0, members: [])

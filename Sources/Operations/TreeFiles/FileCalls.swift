@@ -1,16 +1,7 @@
 // System calls on the files of a folder.
 
-internal import ServerProbes
 internal import Storage
-import SystemCalls
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+internal import SystemCalls
 
 /// The kind of a file.
 enum FileKind: Equatable {
@@ -21,17 +12,14 @@ enum FileKind: Equatable {
 
     /// Returns the kind of a file, or of the file that a link points to; nil if there is none.
     static func of(_ path: String) throws -> FileKind? {
-        var status = stat()
-        guard unsafe stat(path, &status) == 0 else {
-            if errno == ENOENT || errno == ENOTDIR { return nil }
-            throw StorageError(path, "cannot be read")
+        guard let status = FileStatus(path) else {
+            let error = SystemError.last
+            if error.isMissingPath { return nil }
+            throw StorageError(path, "cannot be read", error)
         }
-        if status.st_mode & S_IFMT == S_IFREG { return .file(size: Int(status.st_size)) }
+        if status.kind == .file { return .file(size: Int(status.size)) }
         // Directories that contain themselves would have no end.
-        guard status.st_mode & S_IFMT == S_IFDIR, unsafe lstat(path, &status) == 0,
-            status.st_mode & S_IFMT == S_IFDIR
-        else { return .other }
-        return .directory
+        return FileStatus(path, followingLink: false)?.kind == .directory ? .directory : .other
     }
 }
 
@@ -43,32 +31,37 @@ enum NewFile {
         return cut == path.utf8.startIndex ? "/" : String(path[..<cut])
     }
 
-    /// Writes a new file; returns the number of the error, or 0.
-    static func write(_ bytes: [UInt8], to path: String, isPublic: Bool) -> CInt {
-        let descriptor = Platform.open(
-            path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, isPublic ? 0o644 : 0o600)
-        guard descriptor >= 0 else { return errno }
-        let failure = Platform.writeAll(descriptor, bytes)
-        // Some file systems report a full disk only here.
-        return Platform.close(descriptor) == 0 || failure != 0 ? failure : errno
+    /// Writes a new file; returns the error, or nil.
+    static func write(_ bytes: [UInt8], to path: String, isPublic: Bool) -> SystemError? {
+        do {
+            try Files.create(path, with: bytes, mode: isPublic ? 0o644 : 0o600)
+            return nil
+        } catch { return error }
     }
 
-    /// Makes a directory; returns the number of the error, or 0.
-    static func makeDirectory(_ path: String, isPublic: Bool) -> CInt {
-        unsafe mkdir(path, isPublic ? 0o755 : 0o700) == 0 ? 0 : errno
+    /// Makes a directory; returns the error, or nil.
+    static func makeDirectory(_ path: String, isPublic: Bool) -> SystemError? {
+        do {
+            try Files.makeDirectory(path, mode: isPublic ? 0o755 : 0o700)
+            return nil
+        } catch { return error }
     }
 }
 
+extension SystemError {
+    /// Whether a file is missing, or a directory above it.
+    var isMissingPath: Bool { self == .notFound || self == .notDirectory }
+}
+
 extension StorageError {
-    /// Makes the error of a system call that has just failed.
-    init(_ path: String, _ message: String, _ number: CInt = errno) {
+    init(_ path: String, _ message: String, _ error: SystemError) {
         let code: Code =
-            switch number {
-            case ENOENT, ENOTDIR: .notFound
-            case ENOSPC, EDQUOT: .noSpace
-            case EACCES, EPERM, EROFS: .permission
+            switch error {
+            case .notFound, .notDirectory: .notFound
+            case .noSpace, .overQuota: .noSpace
+            case .accessDenied, .notPermitted, .readOnly: .permission
             default: .inputOutput
             }
-        self.init(code, "\(message) (\(Platform.text(of: number)))", path: path)
+        self.init(code, "\(message) (\(error))", path: path)
     }
 }

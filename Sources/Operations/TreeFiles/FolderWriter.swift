@@ -4,14 +4,6 @@ internal import ServerHosts
 internal import Specs
 internal import Storage
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Writes znodes as files, and replaces the files of an earlier export when all are complete.
 struct FolderWriter {
     private let folder: String
@@ -58,19 +50,19 @@ struct FolderWriter {
     }
 
     /// Creates a file or directory; if its parent is still a file, the parent becomes a directory.
-    private func create(_ place: String, _ make: () -> CInt) throws {
+    private func create(_ place: String, _ make: () -> SystemError?) throws {
         var failure = make()
-        if failure == ENOENT || failure == ENOTDIR {
+        if failure?.isMissingPath == true {
             try makeDirectory(NewFile.parent(of: place))
             failure = make()
         }
+        guard let failure else { return }
         switch failure {
-        case 0: return
-        case EEXIST:
+        case .exists:
             throw LauncherError(
                 "\(place) exists already: the file system of \(folder) does not distinguish the names "
                     + "of two znodes, such as a and A. Choose a folder on another one")
-        case ENAMETOOLONG:
+        case .nameTooLong:
             throw LauncherError("\(place) is too long for a path of this system")
         default: throw StorageError(place, "cannot be created", failure)
         }
@@ -83,10 +75,8 @@ struct FolderWriter {
             return try create(place) { NewFile.makeDirectory(place, isPublic: true) }
         }
         let aside = folder + "/" + SpecialFile.unfinished + "-data"
-        var status = stat()
-        _ = unsafe stat(place, &status)
+        let isPublic = (FileStatus(place)?.mode ?? 0) & 0o004 != 0
         try fileSystem.rename(place, to: aside)
-        let isPublic = status.st_mode & S_IROTH != 0
         try create(place) { NewFile.makeDirectory(place, isPublic: isPublic) }
         if size == 0 {
             try fileSystem.remove(aside)

@@ -18,7 +18,7 @@ package struct SequenceCounter: Equatable, Sendable {
     package let hasNumberedChildren: Bool
 
     /// What has become of a counter.
-    package enum Outcome: Equatable, Sendable {
+    enum Outcome: Equatable, Sendable {
         /// The counter was high enough, or the znode is gone.
         case untouched
         case raised
@@ -44,6 +44,14 @@ package struct SequenceCounter: Equatable, Sendable {
         }
         return SequenceCounter(path: parent, wanted: wanted, hasNumberedChildren: true)
     }
+
+    /// Names the first counters of a list, with what happens to them.
+    package static func tell(_ counters: [SequenceCounter], _ action: String, note: (String) -> Void) {
+        for counter in counters.prefix(20) {
+            note("The sequence counter of \(counter.path) \(action) to \(counter.wanted)")
+        }
+        if counters.count > 20 { note("and \(counters.count - 20) more") }
+    }
 }
 
 extension Stat {
@@ -54,16 +62,33 @@ extension Stat {
 }
 
 extension ZnodeRequests {
-    /// Raises counters, and returns what has become of each.
+    /// What no client can bring back.
+    package static let noteOnNewStats =
+        "Versions, times and zxids are new: a created znode begins with version 0. Check programs "
+        + "that compare them with earlier ones"
+
+    /// Raises counters, tells `note` what has become of them, and returns those that stay too low.
     package func raise(
-        _ counters: [SequenceCounter]
-    ) async throws -> [(counter: SequenceCounter, outcome: SequenceCounter.Outcome)] {
+        _ counters: [SequenceCounter], note: (String) -> Void
+    ) async throws -> [SequenceCounter] {
         var outcomes: [SequenceCounter.Outcome] = []
         for start in stride(from: 0, to: counters.count, by: ZnodeRequests.countAtOnce) {
             let part = Array(counters[start...].prefix(ZnodeRequests.countAtOnce))
             outcomes += try await ZnodeRequests.atOnce(part) { try await raise($0) }
         }
-        return zip(counters, outcomes).map { ($0, $1) }
+        var raised: [SequenceCounter] = []
+        var low: [SequenceCounter] = []
+        for (counter, outcome) in zip(counters, outcomes) {
+            if outcome == .raised { raised.append(counter) }
+            guard case .low(let present, let reason) = outcome else { continue }
+            low.append(counter)
+            note(
+                "Warning: the sequence counter of \(counter.path) stays at \(present) instead of "
+                    + "\(counter.wanted): \(reason). New sequential znodes there get lower numbers "
+                    + "than earlier ones")
+        }
+        SequenceCounter.tell(raised, "was raised", note: note)
+        return low
     }
 
     private func raise(_ counter: SequenceCounter) async throws -> SequenceCounter.Outcome {

@@ -82,7 +82,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(found.spec.servers.map(\.ports.client) == [2181, 2182, 2181])
     #expect(found.spec.servers.map(\.ports.admin) == [nil, 8081, 8081])
     #expect(found.spec.servers[0].dataDir == nil)
-    #expect(found.notes.contains { $0.hasPrefix("server 1: the data directory") })
+    #expect(found.notes.contains { $0.plainText.hasPrefix("server 1: the data directory") })
 }
 
 @Test func `settings of one file belong to its server, and a wildcard is replaced`()
@@ -113,7 +113,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(found.spec.servers.map(\.ports.admin) == [9001, 9002])
     #expect(found.spec.config == [ConfigEntry(key: "initLimit", value: "7")])
     #expect(found.spec.servers[1].config == [ConfigEntry(key: "snapCount", value: "2000")])
-    #expect(found.notes.contains { $0.contains("not.a.key") })
+    #expect(found.notes.contains { $0.plainText.contains("not.a.key") })
 }
 
 @Test func `a dynamic file is found at its path or beside its zoo.cfg, with groups`() throws {
@@ -138,7 +138,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(found.spec.runtime == .process)
     #expect(found.spec.servers.map(\.ports.client) == [2199])
     #expect(found.spec.servers.map(\.dataDir) == ["/data"])
-    #expect(found.notes.contains { $0.contains("aviary up") })
+    #expect(found.notes.flatMap(\.remedies).contains(Remedy(.up, ["SPEC"])))
 }
 
 @Test func `missing or contradictory facts are refused, with the file and what to do`() throws {

@@ -2,14 +2,6 @@ import EnsemblePlan
 import Ensembles
 import Formats
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Shows something every second: in place on a terminal, table after table in a file.
 struct LiveView {
     /// What there is to show at a moment.
@@ -68,7 +60,7 @@ struct LiveView {
     /// Draws the table, and returns the number of lines between its first line and the cursor.
     private func draw(_ picture: Picture, over linesAbove: Int) -> Int {
         let size = Program.size
-        let text = "\(picture.title)  \(LiveView.clock)\n" + picture.text(size?.width) + "\n"
+        let text = "\(picture.title)  \(WallClock.localTime)\n" + picture.text(size?.width) + "\n"
         guard Program.isTerminal else {
             Program.show(text)
             return 0
@@ -83,14 +75,5 @@ struct LiveView {
             start + lines.map { $0 + "\u{1b}[K\n" }.joined() + "\u{1b}[J", terminator: "")
         Program.flush()
         return lines.count
-    }
-
-    private static var clock: String {
-        var now = time(nil)
-        var parts = unsafe tm()
-        unsafe localtime_r(&now, &parts)
-        return unsafe [parts.tm_hour, parts.tm_min, parts.tm_sec].map {
-            ($0 < 10 ? "0" : "") + String($0)
-        }.joined(separator: ":")
     }
 }

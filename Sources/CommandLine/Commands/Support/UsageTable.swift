@@ -62,7 +62,7 @@ struct UsageTable {
     private func columns(
         of rows: [UsageReport.Row], width: Int?
     ) -> [TextTable.Column] {
-        // Long paths are shortened, so that two of them leave room for the figures.
+        // Long paths are shortened, so that two of them leave room for the metrics.
         let textMax = width.map { max(16, $0 / 3) }
         func texts(
             _ text: (UsageReport.Row) -> String?, unnamed: String = "hidden"
@@ -86,7 +86,7 @@ struct UsageTable {
             numbers("TIME", 3) { "\(Int(($0[.time] * 100).rounded()))%" },
         ]
         let connects = numbers("CONNECTS/S", 4) { UsageTable.number($0[.sessions]) }
-        let figures =
+        let metrics =
             switch usage.view {
             case .client: requests + [notified, connects]
             case .connection: requests + [notified]
@@ -97,7 +97,7 @@ struct UsageTable {
         return [
             TextTable.Column(title: title, rank: 0, cells: texts(\.key)),
             TextTable.Column(title: "SHARE", rank: 0, cells: rows.map(UsageTable.share)),
-        ] + figures + [
+        ] + metrics + [
             TextTable.Column(
                 title: isWatch ? "CHANGED BY" : "MAINLY", rank: 1,
                 cells: texts(\.partner, unnamed: severalPartners))

@@ -3,7 +3,7 @@ import Messages
 import ServerDriver
 import ServerProbes
 
-/// The hidden verb `aviary admin-passage`: the end of an `AdminLine` on the machine of a server.
+/// The hidden subcommand `aviary admin-passage`: the end of an `AdminLine` on the machine of a server.
 struct AdminPassageCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "admin-passage",

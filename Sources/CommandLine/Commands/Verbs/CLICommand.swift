@@ -8,7 +8,7 @@ import ServerProbes
 import Specs
 import SystemCalls
 
-/// The verb `cli`.
+/// The subcommand `cli`.
 struct CLICommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cli",
@@ -57,8 +57,8 @@ struct CLICommand: AsyncParsableCommand {
             MonotonicClock.sleep(milliseconds: 100)
         }
         throw LauncherError(
-            .unreachable,
-            "\(folder.name) is stopped. Start it: aviary up --ensemble \(folder.name)")
+.unreachable,
+            "\(folder.name) is stopped. Start it: \(run: .up, "--ensemble", folder.name)")
     }
 }
 

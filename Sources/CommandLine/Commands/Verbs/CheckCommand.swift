@@ -1,7 +1,7 @@
 import ArgumentParser
 import EnsembleDoctor
 
-/// The verb `aviary check SPEC [--json]`.
+/// The subcommand `aviary check SPEC [--json]`.
 struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The verb `aviary completion bash|zsh|fish`.
+/// The subcommand `aviary completion bash|zsh|fish`.
 struct CompletionCommand: ParsableCommand {
     enum Shell: String, ExpressibleByArgument, CaseIterable {
         case bash, zsh, fish

@@ -8,7 +8,7 @@ import ServerProbes
 import Specs
 import Storage
 
-/// The verb `aviary console [NAME] [--print]`.
+/// The subcommand `aviary console [NAME] [--print]`.
 struct ConsoleCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "console",

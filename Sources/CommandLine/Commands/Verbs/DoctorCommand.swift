@@ -3,7 +3,7 @@ import EnsembleDoctor
 import Ensembles
 import SpecImport
 
-/// The verb `aviary doctor [--fix] [--json]`.
+/// The subcommand `aviary doctor [--fix] [--json]`.
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",

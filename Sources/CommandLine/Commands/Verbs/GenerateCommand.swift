@@ -5,7 +5,7 @@ import ServerHosts
 import Specs
 import Storage
 
-/// The verb `aviary generate SPEC --out DIR`.
+/// The subcommand `aviary generate SPEC --out DIR`.
 struct GenerateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "generate",
@@ -26,7 +26,7 @@ struct GenerateCommand: ParsableCommand {
             // only.
             let read = try SpecFile.read(spec).closedByDefault()
             let folders = read.servers.map {
-                ServerFolder.generated($0, of: read, in: Program.absolute(out))
+                ServerFolder.generated($0, of: read, in: Files.absolute(out))
             }
             for folder in folders { try folder.write(in: POSIXFileSystem()) }
             let paths = folders.map(\.configurationPath)

@@ -5,7 +5,7 @@ import InteractiveShell
 import ServerProbes
 import Specs
 
-/// The verb `aviary health --live|--ready`, for probes that run without a shell.
+/// The subcommand `aviary health --live|--ready`, for probes that run without a shell.
 struct HealthCommand: ParsableCommand {
     enum Question: String, EnumerableFlag {
         case live, ready

@@ -4,7 +4,7 @@ import DataHistory
 import EnsemblePlan
 import Storage
 
-/// The verb `aviary history ZNODE [--data PATH] [--from …] [--to …] [--json]`.
+/// The subcommand `aviary history ZNODE [--data PATH] [--from …] [--to …] [--json]`.
 struct HistoryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",

@@ -4,7 +4,7 @@ import ServerHosts
 import SpecImport
 import Specs
 
-/// The verb `aviary import HOST:PORT,…|PATH…`.
+/// The subcommand `aviary import HOST:PORT,…|PATH…`.
 struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",
@@ -55,10 +55,10 @@ struct ImportCommand: AsyncParsableCommand {
                 return
             }
             try LauncherFile.write(
-                text.last == "\n" ? text : text + "\n", asked: Program.absolute(out))
+                text.last == "\n" ? text : text + "\n", asked: Files.absolute(out))
             Program.note(
                 "wrote the spec of \(name) to \(out). To compare it with the servers: "
-                    + "'aviary plan \(out)'")
+                    + "'\(run: .plan, out)'")
         }
     }
 }

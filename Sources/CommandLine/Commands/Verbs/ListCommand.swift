@@ -5,7 +5,7 @@ import Formats
 import ServerHosts
 import Specs
 
-/// The verb `aviary ls`.
+/// The subcommand `aviary ls`.
 struct ListCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the ensembles of this machine.",
@@ -48,7 +48,7 @@ struct ListCommand: ParsableCommand {
             }
             if rows.isEmpty { try home.checkOthers(nil) }
             if rows.isEmpty, !output.json {
-                Program.note("there is no ensemble in \(home.path). To start one: 'aviary up'")
+                Program.note("there is no ensemble in \(home.path). To start one: '\(run: .up)'")
                 return
             }
             let value = JSONValue.object([

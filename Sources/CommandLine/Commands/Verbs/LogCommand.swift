@@ -4,7 +4,7 @@ import DataHistory
 import Messages
 import Storage
 
-/// The verb `aviary log [--data PATH] [--from …] [--to …] [--path ZNODE] [--json]`.
+/// The subcommand `aviary log [--data PATH] [--from …] [--to …] [--path ZNODE] [--json]`.
 struct LogCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "log",

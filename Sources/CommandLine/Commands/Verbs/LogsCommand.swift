@@ -4,7 +4,7 @@ import Messages
 import ServerHosts
 import Specs
 
-/// The verb `aviary logs [-f] [ID…]`.
+/// The subcommand `aviary logs [-f] [ID…]`.
 struct LogsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "logs", abstract: "Show the logs of all servers together, ordered by time.")

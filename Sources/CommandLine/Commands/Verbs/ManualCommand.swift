@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The verb `aviary man`: a manual page made from the command tree that also parses the arguments.
+/// The subcommand `aviary man`: a manual page made from the command tree that also parses the arguments.
 struct ManualCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "man", abstract: "Print the manual page.",
@@ -14,16 +14,16 @@ struct ManualCommand: ParsableCommand {
             aviary \\- \(ManualCommand.roff(root.abstract))
             .SH SYNOPSIS
             .B aviary
-            .I VERB
+            .I SUBCOMMAND
             [options]
-            .SH VERBS
+            .SH SUBCOMMANDS
 
             """
-        for verb in root.subcommands where verb.configuration.shouldDisplay {
-            page += ".SS \(verb.configuration.commandName ?? "")\n.nf\n"
+        for subcommand in root.subcommands where subcommand.configuration.shouldDisplay {
+            page += ".SS \(subcommand.configuration.commandName ?? "")\n.nf\n"
             page +=
                 ManualCommand.roff(
-                    AviaryCommand.helpMessage(for: verb, includeHidden: false, columns: 72))
+                    AviaryCommand.helpMessage(for: subcommand, includeHidden: false, columns: 72))
                 + "\n.fi\n"
         }
         Program.show(page + ManualCommand.end)

@@ -4,7 +4,7 @@ import ServerHosts
 import Specs
 import Storage
 
-/// The verb `aviary render compose|kubernetes|systemd [SPEC]`.
+/// The subcommand `aviary render compose|kubernetes|systemd [SPEC]`.
 struct RenderCommand: ParsableCommand {
     enum Form: String, ExpressibleByArgument, CaseIterable {
         case compose, kubernetes, systemd
@@ -80,7 +80,7 @@ struct RenderCommand: ParsableCommand {
                 return Program.show(files.map(\.text).joined(separator: "\n"))
             }
             let fileSystem = POSIXFileSystem()
-            let directory = Program.absolute(out)
+            let directory = Files.absolute(out)
             try fileSystem.makeDirectory(directory)
             for file in files {
                 let path = "\(directory)/\(file.name)"

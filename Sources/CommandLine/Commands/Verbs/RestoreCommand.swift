@@ -294,7 +294,7 @@ extension RestoreCommand {
             let count = plan.changes.count.counted("change")
             let moment = "\(restoration.target)\(time)"
             guard !isOnlyPlanned, !plan.changes.isEmpty || !plan.counters.isEmpty else {
-                SequenceCounter.tell(plan.counters, "must be raised")
+                SequenceCounter.tell(plan.counters, "must be raised", note: Program.note)
                 return Program.note("\(top) as it was at \(moment): \(count)")
             }
             let result: SubtreeReturn.Result
@@ -303,7 +303,7 @@ extension RestoreCommand {
                 result = try await way.perform(plan) {
                     ReadingLine.show("changing", detail: ", \($0) of \(count)")
                 }
-                low = try await requests.raiseAndTell(plan.counters)
+                low = try await requests.raise(plan.counters, note: Program.note)
             } catch {
                 throw Unfinished(state: "\(top) is only partly restored", cause: error)
             }

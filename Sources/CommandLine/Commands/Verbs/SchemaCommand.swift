@@ -2,7 +2,7 @@ import ArgumentParser
 import EnsemblePlan
 import Specs
 
-/// The verb `aviary schema`.
+/// The subcommand `aviary schema`.
 struct SchemaCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schema", abstract: "Print the JSON schema of the spec, for editors.")

@@ -6,7 +6,7 @@ import Formats
 import Messages
 import Storage
 
-/// The verb `aviary snapshot [--data PATH] [--path ZNODE] [--json]`.
+/// The subcommand `aviary snapshot [--data PATH] [--path ZNODE] [--json]`.
 struct SnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot",

@@ -2,7 +2,7 @@ import ArgumentParser
 import EnsemblePlan
 import Specs
 
-/// The verb `aviary spec`.
+/// The subcommand `aviary spec`.
 struct SpecCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "spec",
@@ -10,7 +10,7 @@ struct SpecCommand: ParsableCommand {
         discussion: """
             After 'scale', 'add' or 'replace' the spec file that an ensemble was started from is \
             out of date. 'aviary spec > FILE' writes a new one, without the comments of the old \
-            one. The verbs up, plan and apply read it.
+            one. The subcommands up, plan and apply read it.
             """)
 
     @OptionGroup var ensemble: EnsembleOptions

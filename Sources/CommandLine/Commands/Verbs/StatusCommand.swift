@@ -3,7 +3,7 @@ import EnsemblePlan
 import Ensembles
 import SpecImport
 
-/// The verb `aviary status [--json] [--watch]`.
+/// The subcommand `aviary status [--json] [--watch]`.
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show every server, and how many may fail.",

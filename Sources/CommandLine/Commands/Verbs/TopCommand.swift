@@ -3,7 +3,7 @@ import Ensembles
 import ServerCore
 import ServerHosts
 
-/// The verb `aviary top [--by client|connection|path|watch|kind]`.
+/// The subcommand `aviary top [--by client|connection|path|watch|kind]`.
 struct TopCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the load of every server, every second, until Ctrl-C.",
@@ -43,7 +43,8 @@ struct TopCommand: ParsableCommand {
     func validate() throws {
         guard by == nil else { return }
         if once {
-            throw ValidationError("--once needs --by; 'aviary status' shows every server once")
+            let message: Message = "--once needs --by; '\(run: .status)' shows every server once"
+ throw ValidationError(message.plainText)
         }
         if credential != nil { throw ValidationError("--credential needs --by") }
     }

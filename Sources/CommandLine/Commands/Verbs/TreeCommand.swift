@@ -7,14 +7,14 @@ import Messages
 import Specs
 import TreeFiles
 
-/// The verb `aviary tree export|import|diff`.
+/// The subcommand `aviary tree export|import|diff`.
 struct TreeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tree", abstract: "Whole subtrees as files, with their ACLs.",
         subcommands: [TreeExportCommand.self, TreeImportCommand.self, TreeDiffCommand.self])
 }
 
-/// The verb `aviary tree export PATH DIR`.
+/// The subcommand `aviary tree export PATH DIR`.
 struct TreeExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export", abstract: "Write a znode and all znodes below it as files.",
@@ -40,7 +40,7 @@ struct TreeExportCommand: AsyncParsableCommand {
         try await client.perform { session, chroot in
             let requests = ZnodeRequests(session, chroot: chroot)
             let result = try await TreeExport(Path(path), through: requests)
-                .write(to: Program.absolute(directory))
+                .write(to: Files.absolute(directory))
             let left =
                 result.ephemerals == 0
                 ? "" : "; left out \(result.ephemerals) ephemeral, which end with their sessions"
@@ -92,7 +92,7 @@ struct TreeOptions: ParsableArguments {
                     // An import must not end halfway because a reader has seen enough.
                     if mode == .compare { Program.show(text) } else { Program.showAndGoOn(text) }
                 }
-                if mode != .compare { _ = try await requests.raiseAndTell(result.counters) }
+                if mode != .compare { _ = try await requests.raise(result.counters, note: Program.note) }
             } catch  where hasChanged {
                 throw Unfinished(state: "\(path) is partly imported", cause: error)
             }
@@ -102,23 +102,23 @@ struct TreeOptions: ParsableArguments {
 
     /// Returns the directory if all its files can be znodes.
     private func folder(_ mode: TreeImport.Mode) throws -> TreeFolder {
-        let folder = TreeFolder(Program.absolute(directory), dataBytesMax: maxBytes)
+        let folder = TreeFolder(Files.absolute(directory), dataBytesMax: maxBytes)
         guard try folder.check() > 1 || mode != .mirror else {
             throw LauncherError(
                 .misused,
                 "\(directory) has no znodes, and --delete would delete all of \(path). For that, type "
-                    + "'aviary cli deleteall \(path)'")
+                    + "'\(run: .cli, "deleteall", path)'")
         }
         return folder
     }
 }
 
-/// The verb `aviary tree import DIR PATH`.
+/// The subcommand `aviary tree import DIR PATH`.
 struct TreeImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Make znodes equal to the files of a directory.",
         discussion: """
-            The verb diff shows beforehand what an import changes. It can be interrupted: the \
+            The subcommand diff shows beforehand what an import changes. It can be interrupted: the \
             same command does the rest. All files are checked before the first change.
             """)
 
@@ -137,7 +137,7 @@ struct TreeImportCommand: AsyncParsableCommand {
     }
 }
 
-/// The verb `aviary tree diff DIR PATH`.
+/// The subcommand `aviary tree diff DIR PATH`.
 struct TreeDiffCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "diff", abstract: "Show how the files of a directory differ from znodes.",

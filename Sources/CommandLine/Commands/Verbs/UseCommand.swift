@@ -2,7 +2,7 @@ import ArgumentParser
 import EnsemblePlan
 import Formats
 
-/// The verb `aviary use NAME`.
+/// The subcommand `aviary use NAME`.
 struct UseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "use", abstract: "Choose the default ensemble.")

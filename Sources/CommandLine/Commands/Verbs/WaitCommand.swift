@@ -5,7 +5,7 @@ import Formats
 import Messages
 import Specs
 
-/// The verb `aviary wait --for ready|leader|synced`.
+/// The subcommand `aviary wait --for ready|leader|synced`.
 struct WaitCommand: ParsableCommand {
     enum Condition: String, ExpressibleByArgument, CaseIterable {
         case ready, leader, synced
@@ -57,14 +57,14 @@ struct WaitCommand: ParsableCommand {
             }
             guard !isMet else { return }
             if interruption.hasCome {
-                throw LauncherError(.interrupted, "interrupted. To keep waiting: 'aviary wait'")
+                throw LauncherError(.interrupted, "interrupted. To keep waiting: '\(run: .wait)'")
             }
-            throw LauncherError(
-                .unreachable,
+            let details: Message = spec.map { "'\(run: .status, $0)'" } ?? "'\(run: .status)' and '\(run: .logs)'"
+ throw LauncherError(
+ .unreachable,
                 "\(found.name) is not \(condition == .leader ? "led" : condition.rawValue) "
                     + "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
-                    + (spec.map { "Details: 'aviary status \($0)'" }
-                        ?? "Details: 'aviary status' and 'aviary logs'"))
+                    + "Details: \(details)")
         }
     }
 
