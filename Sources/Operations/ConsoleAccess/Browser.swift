@@ -46,7 +46,9 @@ package enum Browser {
         // The messages of a browser would disturb the output of this program.
         guard let nothing = try? Descriptor.open("/dev/null", .write) else { return false }
         defer { Descriptor.close(nothing) }
-        guard let pid = try? Processes.spawn("/usr/bin/env", [program, file], [(nothing, 1), (nothing, 2)])
+        guard
+            let pid = try? Processes.spawn(
+                "/usr/bin/env", [program, file], [(nothing, 1), (nothing, 2)])
         else { return false }
         let end = MonotonicClock.seconds() + timeout
         while MonotonicClock.seconds() < end {

@@ -1,5 +1,5 @@
-import Ensembles
 import Configuration
+import Ensembles
 import ServerHosts
 import ServerProbes
 import Specs
@@ -36,7 +36,8 @@ package struct ConsolePlace {
         guard !isDirect else {
             // The page is of use without findings too, and then says where to get them.
             if isOnOtherHost {
-                _ = try? ConsoleRelay.start(to: port, of: server, folder, binary: binary, isOnlyForFindings: true)
+                _ = try? ConsoleRelay.start(
+                    to: port, of: server, folder, binary: binary, isOnlyForFindings: true)
             }
             return self
         }

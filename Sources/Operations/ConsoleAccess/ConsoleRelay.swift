@@ -34,7 +34,7 @@ package enum ConsoleRelay {
         guard let port = Int(answer) else {
             let reason = answer.hasPrefix("aviary: ") ? String(answer.dropFirst(8)) : answer
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 reason.isEmpty ? "the console cannot be reached within \(Int(timeout)) s" : reason)
         }
         return port
@@ -82,13 +82,13 @@ package enum ConsoleRelay {
     }
 
     private static func relay(to port: Int, of folder: ServerFolder) throws -> PortRelay {
- let server = folder.server.id
+        let server = folder.server.id
         guard let relay = try PortRelay(to: port, at: folder.adminHost, of: folder) else {
             throw LauncherError("server \(server) is on this machine, and needs no relay")
         }
         if let problem = relay.problem {
             throw LauncherError(
-.unreachable,
+                .unreachable,
                 "the console of server \(server) cannot be reached: \(problem)")
         }
         return relay
@@ -101,7 +101,7 @@ package enum ConsoleRelay {
             MonotonicClock.sleep(milliseconds: 50)
         }
         throw LauncherError(
-.unreachable,
+            .unreachable,
             "another '\(run: .console)' has not reached the server within 10 s")
     }
 
@@ -109,7 +109,7 @@ package enum ConsoleRelay {
     private static func keep(
         _ relay: PortRelay?, _ examination: RelayedExamination, for server: ServerSpec,
         of folder: EnsembleFolder, _ waitForStop: () -> Bool
-) {
+    ) {
         var lastUse = MonotonicClock.seconds()
         var lastCheck = lastUse
         while !waitForStop(), !folder.isGone {

@@ -68,7 +68,8 @@ extension Doctor {
     /// The next start of any server completes it.
     func examineRestore() -> [Finding] {
         guard facts.isRestoreInterrupted else { return [] }
-        let stop: Message = facts.servers.contains(where: \.isRunning) ? "\(command(.down)) && " : ""
+        let stop: Message =
+            facts.servers.contains(where: \.isRunning) ? "\(command(.down)) && " : ""
         return [
             Finding(
                 "restore-interrupted", .error,

@@ -10,7 +10,9 @@ internal import SystemCalls
 
 extension Doctor {
     /// Examines an ensemble that the launcher has started.
-    package static func examine(_ ensemble: ManagedEnsemble, in home: EnsembleHome) throws -> [Finding] {
+    package static func examine(_ ensemble: ManagedEnsemble, in home: EnsembleHome) throws
+        -> [Finding]
+    {
         var facts = try DoctorVisit(ensemble).facts()
         facts.findBackups(of: ensemble.folder, in: home)
         facts.readCertificates(of: ensemble)

@@ -110,8 +110,9 @@ extension Doctor {
                 "the files of server \(server.id) have configuration version "
                     + "\(hex(members.version)), but version \(hex(committed.version)) is active: "
                     + "the server could not write its files",
-                preparation: "ls -la \(word(server.directory))   # let the server write there; then ",
- remedy: command(.restart, [server.id]))
+                preparation:
+                    "ls -la \(word(server.directory))   # let the server write there; then ",
+                remedy: command(.restart, [server.id]))
         ]
     }
 

@@ -59,7 +59,8 @@ extension Doctor {
     ) -> Finding {
         Finding(
             code, .warning, server: Int(id.rawValue), "server \(id) \(text)",
-            remedy: remedy ?? "\(command(.apply))   # first, to see what it does: \(command(.plan))")
+            remedy: remedy ?? "\(command(.apply))   # first, to see what it does: \(command(.plan))"
+        )
     }
 
     private func word(_ role: MemberRole) -> String {
@@ -74,9 +75,9 @@ extension Doctor {
 
     private func examineQuorum() -> [Finding] {
         guard !facts.isPlanned else { return [] }
-var findings: [Finding] = []
-let members = facts.committed ?? facts.wanted
-let margin = margin
+        var findings: [Finding] = []
+        let members = facts.committed ?? facts.wanted
+        let margin = margin
         let isAnySupposedToRun = facts.servers.contains { $0.isRunning }
         if isAnySupposedToRun || isDataOfMajorityLost, margin.mayFail == nil {
             findings.append(
@@ -117,7 +118,8 @@ let margin = margin
                 "even-participants", .warning,
                 EnsembleSpec.costOfEven(voters),
                 remedy: facts.canGrow
-                    ? command(.scale, "\(voters + 1)") : editSpec("one participant more, or one fewer"))
+                    ? command(.scale, "\(voters + 1)")
+                    : editSpec("one participant more, or one fewer"))
         ]
     }
 
@@ -179,7 +181,7 @@ let margin = margin
                         + "needs one",
                     remedy: facts.isPlanned
                         ? "ulimit -n 65536   # before \(run: .up)"
-: "ulimit -n 65536 && \(command(.roll))   # servers get the limit when they start"
+                        : "ulimit -n 65536 && \(command(.roll))   # servers get the limit when they start"
                 ))
         }
         if facts.isChangeInterrupted {
@@ -187,7 +189,7 @@ let margin = margin
                 Finding(
                     "change-interrupted", .warning, "a change was interrupted and is not complete",
                     remedy: "\(command(.apply))   # continues it; "
- + "\(command(.apply, "--abandon")) gives it up"))
+                        + "\(command(.apply, "--abandon")) gives it up"))
         }
         return findings
     }

@@ -32,14 +32,18 @@ extension Doctor {
         switch check.refusal(of: place) {
         case nil: return nil
         case .ofEnsemble(let other):
-            return emptied("data-foreign", server, path, "\(path) holds the data of another ensemble, \(other)")
+            return emptied(
+                "data-foreign", server, path, "\(path) holds the data of another ensemble, \(other)"
+            )
         case .ofServer(let other): return swapped(server, path, Int(clamping: other.rawValue))
         case .removed(let version):
-            let text = "\(path) holds the data of a server that was removed, by configuration version "
- + hex(version)
- if facts.isPlanned { return emptied("data-removed", server, path, text) }
- return found("data-removed", server, text,
- remedy: command(.apply) + "   # lets it join again, or moves its files away")
+            let text =
+                "\(path) holds the data of a server that was removed, by configuration version "
+                + hex(version)
+            if facts.isPlanned { return emptied("data-removed", server, path, text) }
+            return found(
+                "data-removed", server, text,
+                remedy: command(.apply) + "   # lets it join again, or moves its files away")
         case .copy(let original):
             return found(
                 "data-copied", server,

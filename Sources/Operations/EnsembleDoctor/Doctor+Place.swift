@@ -1,6 +1,6 @@
-internal import Ensembles
 internal import AviaryRecords
 internal import EnsemblePlan
+internal import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
@@ -124,7 +124,8 @@ extension Doctor {
                 Finding(
                     "server-behind", .warning, server: server.id,
                     "server \(server.id) is \(lag) transactions behind the leader",
-                    remedy: command(.wait, "--for synced") + "   # if needed with a larger --timeout"))
+                    remedy: command(.wait, "--for synced")
+                        + "   # if needed with a larger --timeout"))
         }
         if !server.pending.isEmpty {
             findings.append(

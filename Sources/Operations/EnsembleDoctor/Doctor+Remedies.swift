@@ -29,7 +29,9 @@ extension Doctor {
     /// Returns the command that writes the files of these servers again, from the spec, and starts
     /// them.
     func startAnew(_ servers: [ServerFacts]) -> Message {
-        commands([(.restart, servers.filter(\.isRunning)), (.start, servers.filter { !$0.isRunning })])
+        commands([
+            (.restart, servers.filter(\.isRunning)), (.start, servers.filter { !$0.isRunning }),
+        ])
     }
 
     /// Returns the command that corrects a key of zoo.cfg on these servers.

@@ -1,7 +1,7 @@
-internal import Ensembles
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 
@@ -93,7 +93,7 @@ extension Doctor {
         let leader = facts.servers.first { $0.mode == "leader" && odd.contains($0.id) }
         // A new server copies the leader's tree. So the odd servers stop first: one of them may lead.
         let remedy: Message =
- facts.isExternal
+            facts.isExternal
             ? byHand(
                 "stop \(named(odd)) and move the version-2 folders there away. Start again when "
                     + "another server leads")

@@ -26,7 +26,7 @@ package struct Doctor: Sendable {
                 Finding(
                     "cannot-start", .error, text,
                     remedy: "\(run: .up, doctor.word(facts.specFile ?? ""))   # after you have "
- + "corrected that")
+                        + "corrected that")
             }
         let isLost = doctor.isDataOfMajorityLost
         let findings = (isLost ? doctor.withoutEmptyStarts(all) : all) + known

@@ -1,8 +1,8 @@
-package import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+package import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs

@@ -54,7 +54,9 @@ package struct Finding: Equatable, Sendable {
         self.text = text
         self.remedy = Message(preparation) + remedy
         self.repair = repair
-        isStart = preparation.isEmpty && [.start, .restart, .replace].contains(remedy.remedies.first?.subcommand)
+        isStart =
+            preparation.isEmpty
+            && [.start, .restart, .replace].contains(remedy.remedies.first?.subcommand)
     }
 
     /// The finding as JSON; Documentation/LAUNCHER.md lists the fields.

@@ -1,6 +1,6 @@
+import EnsembleDoctor
 import Ensembles
 import ServerDriver
-import EnsembleDoctor
 import ServerHosts
 import Specs
 
@@ -25,7 +25,9 @@ package struct OwnExamination: Sendable {
     }
 
     /// Returns the findings about an ensemble of this machine's launcher; nil if its files cannot be read.
-    package static func findings(of spec: EnsembleSpec, in folder: EnsembleFolder) -> [ConsoleFinding]? {
+    package static func findings(of spec: EnsembleSpec, in folder: EnsembleFolder)
+        -> [ConsoleFinding]?
+    {
         let ensemble = ManagedEnsemble(checking: spec, in: folder)
         guard var facts = try? DoctorVisit(ensemble, isPassive: true).facts() else { return nil }
         facts.readCertificates(of: ensemble)

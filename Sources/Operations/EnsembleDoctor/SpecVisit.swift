@@ -1,7 +1,7 @@
-package import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
+package import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 package import Specs

@@ -35,7 +35,9 @@ extension EnsembleImport {
         let others = names.filter { $0.hasSuffix(".cfg") || $0.hasSuffix(".conf") }.sorted()
         let file = others.first.map { ShellWord.quoted("\(path)/\($0)") } ?? "ZOO_CFG"
         throw LauncherError(
-            .wrong, "There is no zoo.cfg in the folder \(path). Name the file itself: \(run: .import, file)")
+            .wrong,
+            "There is no zoo.cfg in the folder \(path). Name the file itself: \(run: .import, file)"
+        )
     }
 }
 
@@ -88,7 +90,7 @@ private struct ConfigurationReader {
                 .wrong,
                 "\(candidate) lists no server, but \(path) takes its members from it. Copy the "
                     + "file from another server of the ensemble, or import that server: "
- + "\(run: .import, "HOST:PORT")")
+                    + "\(run: .import, "HOST:PORT")")
         }
         throw LauncherError(
             .wrong,

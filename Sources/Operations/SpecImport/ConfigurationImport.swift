@@ -46,7 +46,7 @@ struct ConfigurationImport {
                 throw LauncherError(
                     .wrong,
                     "\(first.path) belongs to a standalone server. Import it alone: "
- + "\(run: .import, first.path)")
+                        + "\(run: .import, first.path)")
             }
             return standalone(first)
         }
@@ -75,7 +75,7 @@ struct ConfigurationImport {
         notes.append(
             "\(file.path) belongs to a standalone server. To continue with its data: stop the "
                 + "server, then \(run: .up, "SPEC"). To have three servers after that: "
- + "\(run: .scale, 3)")
+                + "\(run: .scale, 3)")
         var spec = EnsembleSpec(
             name: name, runtime: .process, config: entries(of: file), servers: [server])
         // The clients can be on any machine.

@@ -77,6 +77,6 @@ package struct EnsembleImport: Equatable, Sendable {
         throw LauncherError(
             .wrong,
             "a spec cannot describe this ensemble:\n\(mistakes.joined(separator: "\n"))\n"
- + "'\(run: .schema)' prints the format of a spec")
+                + "'\(run: .schema)' prints the format of a spec")
     }
 }

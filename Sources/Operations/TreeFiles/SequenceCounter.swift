@@ -46,7 +46,9 @@ package struct SequenceCounter: Equatable, Sendable {
     }
 
     /// Names the first counters of a list, with what happens to them.
-    package static func tell(_ counters: [SequenceCounter], _ action: String, note: (String) -> Void) {
+    package static func tell(
+        _ counters: [SequenceCounter], _ action: String, note: (String) -> Void
+    ) {
         for counter in counters.prefix(20) {
             note("The sequence counter of \(counter.path) \(action) to \(counter.wanted)")
         }

@@ -23,7 +23,8 @@ extension DataPlace {
     }
 
     /// Finds the files at a path, and refuses a configuration whose folders have none.
-    package static func findSome(_ path: String, in fileSystem: any FileSystem) throws -> DataPlace {
+    package static func findSome(_ path: String, in fileSystem: any FileSystem) throws -> DataPlace
+    {
         let place = try find(path, in: fileSystem)
         guard place.logs.isEmpty, place.snapshots.isEmpty else { return place }
         throw LauncherError(

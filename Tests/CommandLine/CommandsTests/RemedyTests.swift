@@ -1,183 +1,95 @@
-// Every proposed command can be typed: the parser of the command line reads each of them.
+// Every proposed command can be typed, and no message spells a command as plain text.
 
 import ArgumentParser
 import Foundation
+import Messages
 import Testing
 
 @testable import Commands
-@testable import EnsembleDoctor
 
-/// Programs other than aviary that a remedy may name.
-private let programs: Set<String> = [
-    "mv", "rm", "mkdir", "echo", "chmod", "ls", "df", "ss", "getent", "ssh", "timedatectl",
-    "sudoedit", "ulimit", "${EDITOR:-vi}",
-]
+/// Files whose texts go into generated files, where no command gets the name of an ensemble.
+private let generators = ["Operations/Manifests/"]
 
-/// Returns the reason why a command cannot be typed; nil if it can.
-private func complaint(about command: String) -> String? {
-    // The shell handles redirections and pipes.
-    let typed = command.components(separatedBy: " > ")[0].components(separatedBy: " | ")[0]
-    let words = words(of: typed)
-    guard let program = words.first else { return "nothing" }
-    guard program == "aviary" else {
-        return programs.contains(program) ? nil : "\(program) is not a known program"
+/// The code of the sources without comments, by path; literals that continue in the next line are joined.
+private let sources: [String: String] = {
+    let root =
+        (0..<4).reduce(URL(fileURLWithPath: #filePath)) { url, _ in
+            url.deletingLastPathComponent()
+        }.path + "/Sources/"
+    var sources: [String: String] = [:]
+    for path in FileManager.default.subpaths(atPath: root) ?? [] where path.hasSuffix(".swift") {
+        guard
+            ["Launcher/", "Operations/", "CommandLine/Commands/"].contains(where: path.hasPrefix),
+            let text = try? String(contentsOfFile: root + path, encoding: .utf8)
+        else { continue }
+        sources[path] = text.replacingOccurrences(
+            of: #"(?m)^ *//.*|"\n *\+ ""#, with: "", options: .regularExpression)
     }
-    if let verb = words.dropFirst().first, let text = AviaryCommand.unknownVerb(verb) {
-        return text
-    }
-    do { _ = try AviaryCommand.parseAsRoot(Array(words.dropFirst())) } catch {
-        return AviaryCommand.message(for: error)
-    }
-    return nil
-}
+    return sources
+}()
 
-/// Returns the words of a command, split as a shell does.
-private func words(of command: String) -> [String] {
-    var words: [String] = [""]
-    var quote: Character?
-    for character in command {
-        if let open = quote {
-            if character == open { quote = nil } else { words[words.count - 1].append(character) }
-        } else if character == "'" || character == "\"" {
-            quote = character
-        } else if character == " " {
-            words.append("")
-        } else {
-            words[words.count - 1].append(character)
+/// Returns the parser's command that the first words name, and their number.
+private func command(_ words: [String]) -> (type: any ParsableCommand.Type, depth: Int) {
+    var found: (type: any ParsableCommand.Type, depth: Int) = (AviaryCommand.self, 0)
+    for word in words {
+        let next = found.type.configuration.subcommands.first {
+            $0.configuration.commandName == word
         }
+        guard let next else { break }
+        found = (next, found.depth + 1)
     }
-    return words.filter { !$0.isEmpty }
+    return found
 }
 
-/// Returns the commands of a remedy, and those in its note.
-private func commands(of remedy: String) -> [String] {
-    let parts = remedy.components(separatedBy: "# ")
-    let typed = parts[0].trimmingCharacters(in: .whitespaces).components(separatedBy: " && ")
-    let noted = parts.dropFirst().flatMap { note in
-        note.components(separatedBy: "aviary ").dropFirst().map { "aviary " + upToEnd($0) }
-    }
-    return typed.filter { !$0.isEmpty } + noted
+private func words(of subcommand: Remedy.Subcommand) -> [String] {
+    subcommand.rawValue.split(separator: " ").map(String.init)
 }
 
-/// Returns the command within a sentence: it ends after the name of the ensemble, or of the file.
-private func upToEnd(_ text: String) -> String {
-    let words = text.split(separator: " ").map(String.init)
-    guard let place = words.firstIndex(of: "-e") ?? words.firstIndex(of: "--data") else {
-        return words.prefix(2).joined(separator: " ")
-    }
-    return words.prefix(place + 2).joined(separator: " ")
-}
-
-private func remedies(_ spoil: (inout DoctorFacts) -> Void) -> [(code: String, remedy: String)] {
-    DoctorTests.faults.flatMap { fault in
-        var facts = DoctorTests.healthy
-        fault.spoil(&facts)
-        spoil(&facts)
-        return Doctor.examine(facts).map { ($0.code, $0.remedy) }
-    }
-}
-
-@Test(arguments: [
-    "on record", "with its spec", "edited by hand", "on hosts", "planned", "external",
-])
-func `every remedy of the doctor is a valid command or a task by hand`(kind: String) {
-    let all = remedies { facts in
-        switch kind {
-        case "with its spec": facts.specOnRecord = "/etc/aviary/a spec.yaml"
-        case "edited by hand":
-            for place in facts.servers.indices {
-                facts.servers[place].editedKeys = [
-                    "syncLimit", "dataDir", "skipACL", "4lw.commands.whitelist",
-                ]
-            }
-        case "on hosts": facts.canGrow = false
-        case "planned": (facts.isPlanned, facts.specFile) = (true, "three.yaml")
-        case "external": (facts.isExternal, facts.specFile) = (true, "three.yaml")
-        default: break
-        }
-    }
-    #expect(all.count > 15)
-    var known: [String: String?] = [:]
-    for (code, remedy) in all {
-        let commands = commands(of: remedy)
-        #expect(!commands.isEmpty || remedy.hasPrefix("# "), "\(code): \(remedy)")
-        // A command that only shows something needs a note that says what to do next.
-        let shows = ["ls", "df", "ss", "getent", "echo srvr"]
-        if shows.contains(where: { remedy.hasPrefix($0 + " ") }) {
-            #expect(remedy.contains("   # "), "\(code): \(remedy)")
-        }
-        for command in commands {
-            let complaint = known[command] ?? complaint(about: command)
-            known[command] = .some(complaint)
-            #expect(complaint == nil, "\(code): \(remedy): \(command)")
-        }
-    }
-}
-
-@Test func `an invalid command is recognized`() {
-    #expect(complaint(about: "aviary aply -e local") != nil)
-    #expect(complaint(about: "aviary start two") != nil)
-    #expect(complaint(about: "repair it in the spec") != nil)
-    #expect(complaint(about: "aviary start 2 -e local > file") == nil)
-}
-
-/// Checks the commands in quotes and those after "Type:", with a word in place of each interpolated
-/// name.
-@Test func `every command in a message of the program is valid`() throws {
-    let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-.deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent()
-    var (count, known) = (0, Set<String>())
-    let files = FileManager.default.enumerator(atPath: root.path + "/Sources")
-    while let name = files?.nextObject() as? String {
-        guard name.hasSuffix(".swift") else { continue }
-        let text = try String(contentsOfFile: "\(root.path)/Sources/\(name)", encoding: .utf8)
-        for command in typed(in: text) {
-            count += 1
-            guard known.insert(command).inserted else { continue }
-            #expect(complaint(about: command) == nil, "\(name): \(command)")
-        }
-    }
-    #expect(count > 80, "only \(count) commands were found")
-}
-
-/// Returns the commands in the string literals of a file.
-private func typed(in source: String) -> [String] {
-    let code = source.split(separator: "\n").filter {
-        !$0.drop { $0 == " " }.hasPrefix("//")
-    }.joined(separator: "\n")
-    // Join literals that continue in the next line, and put a word in place of each name.
-    let joined = code.replacing(/"\s*\n\s*\+ "/, with: "").replacing(/\s\\\n\s*/, with: " ")
-    let filled = withoutInterpolations(joined).replacing(/\b(ID…?|SECONDS)\b/, with: "1")
-    let quoted = filled.matches(of: /'(aviary [^'\n"]*)'/).map { String($0.output.1) }
-    let behind = filled.matches(of: /Type: (aviary [^:;,."'()]*)/).map { String($0.output.1) }
-    let all = (quoted + behind.flatMap { $0.components(separatedBy: ", ") }).map { command in
-        // A sentence can continue after the command: "aviary status, and aviary logs", "aviary
-        // resume 1 to go on".
-        for end in [" to go on", " shows", " and then", " then", " and ", " or "] {
-            if let range = command.range(of: end) { return String(command[..<range.lowerBound]) }
-        }
-        return command
-    }
-    // If the verb itself is interpolated, the command cannot be checked.
-    return all.filter { !$0.hasPrefix("aviary 1") }
-}
-
-private func withoutInterpolations(_ text: String) -> String {
-    var result = ""
-    var rest = Substring(text)
-    while let range = rest.range(of: "\\(") {
-        let before = rest[..<range.lowerBound]
-        // An interpolation at the end of a word is an optional argument.
-        result += before + (before.last?.isLetter ?? false ? "" : "1")
+/// Returns the literal options in the remedies of this code that their subcommands do not have.
+private func unknownOptions(in code: String) -> [String] {
+    code.components(separatedBy: #"\(run: ."#).dropFirst().flatMap { rest -> [String] in
         var depth = 1
-        var place = range.upperBound
-        while depth > 0, place < rest.endIndex {
-            if rest[place] == "(" { depth += 1 }
-            if rest[place] == ")" { depth -= 1 }
-            place = rest.index(after: place)
+        let call = rest.prefix { character in
+            depth += character == "(" ? 1 : character == ")" ? -1 : 0
+            return depth > 0
         }
-        rest = rest[place...]
+        let all = call.split { !$0.isLetter && $0 != "-" }.map(String.init).prefix { $0 != "--" }
+        let subcommand = Remedy.Subcommand.allCases.first { "\($0)" == all.first }
+        guard let subcommand else { return [String(call)] }
+        let options = all.filter { $0.hasPrefix("-") && $0 != "-" }
+        // The shell of `cli` has a parser of its own.
+        guard !options.isEmpty, subcommand != .cli else { return [] }
+        let type = command(words(of: subcommand) + all.dropFirst()).type
+        let usage = AviaryCommand.usageString(for: type, includeHidden: true)
+        let help = AviaryCommand.helpMessage(for: type, includeHidden: true)
+        let known = (usage + help).split { !$0.isLetter && $0 != "-" }
+        return options.filter { !known.contains($0[...]) }.map { "\(subcommand) \($0)" }
     }
-    return result + rest
+}
+
+/// Returns the commands that this code spells as plain text, outside of help texts.
+private func spelledCommands(in code: String) -> [String] {
+    let help = #"(abstract:|discussion:|help:|shellCommand\()\s*("""(?s:.*?)"""|".*")"#
+    return code.replacingOccurrences(of: help, with: "", options: .regularExpression)
+        .components(separatedBy: "aviary ").dropFirst()
+        .map { String($0.prefix { $0.isLetter || $0 == "-" }) }
+        .filter { Remedy.Subcommand(rawValue: $0) != nil }
+}
+
+@Test(arguments: Remedy.Subcommand.allCases)
+func `the parser has every subcommand of a remedy`(subcommand: Remedy.Subcommand) {
+    #expect(command(words(of: subcommand)).depth == words(of: subcommand).count)
+}
+
+@Test func `every option in a remedy is one of its subcommand`() {
+    #expect(unknownOptions(in: #""\(run: .apply, f(x), "--abandon", "--no")""#) == ["apply --no"])
+    #expect(sources.values.count { $0.contains(#"\(run: ."#) } > 20)
+    for (path, code) in sources { #expect(unknownOptions(in: code) == [], "\(path)") }
+}
+
+@Test func `no message spells a command as plain text`() {
+    #expect(spelledCommands(in: "help: \"aviary ls\"\nnote(\"Type: aviary up\")") == ["up"])
+    for (path, code) in sources where !generators.contains(where: path.hasPrefix) {
+        #expect(spelledCommands(in: code) == [], "\(path): write \\(run: …) in a Message")
+    }
 }

@@ -31,5 +31,6 @@ private func finding(_ change: (inout DoctorFacts) -> Void) throws -> Finding? {
     #expect(stopped?.severity == .warning)
     // Without its limit, the backup would grow without end.
     #expect(
-        stopped?.remedy.plainText == "aviary backup /b --ensemble local --keep 7d --command 'cat >/c'")
+        stopped?.remedy.plainText
+            == "aviary backup /b --ensemble local --keep 7d --command 'cat >/c'")
 }

@@ -87,7 +87,8 @@ struct DoctorDataTests {
         #expect(findings.first?.remedy.plainText.hasPrefix("aviary up -e local ") == true)
         #expect(
             !findings.contains {
-                $0.remedy.plainText.contains("aviary recover") || $0.remedy.plainText.contains("aviary replace")
+                $0.remedy.plainText.contains("aviary recover")
+                    || $0.remedy.plainText.contains("aviary replace")
             })
         // A server that runs has the former data and must stop first.
         facts.servers[2].isRunning = true
@@ -112,7 +113,8 @@ struct DoctorDataTests {
         let findings = Doctor.examine(facts)
         #expect(findings.map(\.code) == ["recovery-interrupted"])
         #expect(
-            findings.first?.remedy.plainText.hasPrefix("aviary recover --lost 2,3 --accept-loss -e local ")
+            findings.first?.remedy.plainText.hasPrefix(
+                "aviary recover --lost 2,3 --accept-loss -e local ")
                 == true)
     }
 
@@ -123,7 +125,8 @@ struct DoctorDataTests {
             for place in damaged + stopped { DoctorTests.stop(&facts.servers[place]) }
             for place in damaged { facts.servers[place].damage = "/d/version-2/log.1: holds 7" }
             return Dictionary(
-                Doctor.examine(facts).map { ($0.code, $0.remedy.plainText) }, uniquingKeysWith: { $1 })
+                Doctor.examine(facts).map { ($0.code, $0.remedy.plainText) },
+                uniquingKeysWith: { $1 })
         }
         let one = remedies(damaged: [0])
         #expect(one["data-damaged"]?.hasPrefix("aviary replace 1 ") == true)

@@ -5,9 +5,9 @@ import ServerProbes
 import Storage
 import Testing
 
-@testable import Ensembles
 @testable import EnsembleDoctor
 @testable import EnsemblePlan
+@testable import Ensembles
 @testable import ServerHosts
 @testable import Specs
 
@@ -261,7 +261,8 @@ struct DoctorTests {
             DoctorTests.own(&$0.servers[1], server: 1)
         }
         #expect(
-            swapped?.remedy.plainText == "mv /var/local/1/data /var/local/1/data.2 && mv /var/local/2/data "
+            swapped?.remedy.plainText
+                == "mv /var/local/1/data /var/local/1/data.2 && mv /var/local/2/data "
                 + "/var/local/1/data && mv /var/local/1/data.2 /var/local/2/data")
         // A configuration that is newer than the removal contains the server again.
         let later = found {

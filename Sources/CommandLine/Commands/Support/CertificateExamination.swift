@@ -1,7 +1,6 @@
 import Configuration
 import EnsembleDoctor
 import Ensembles
-import Messages
 import ServerDriver
 import ServerHosts
 import ServerProbes

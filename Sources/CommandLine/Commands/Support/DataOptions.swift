@@ -3,7 +3,6 @@ import AviaryRecords
 import Configuration
 import DataHistory
 import Ensembles
-import Messages
 import ServerHosts
 import Specs
 import Storage
@@ -64,7 +63,8 @@ struct DataOptions: ParsableArguments {
     func clients(of parts: DataParts) -> RecordedClients {
         var clients = RecordedClients()
         let named = parts.places.flatMap { place in
- place.clientFolders.map { (path: $0, fileSystem: place.fileSystem) } }
+            place.clientFolders.map { (path: $0, fileSystem: place.fileSystem) }
+        }
         for folder in path == nil ? ensembleFolders : named {
             do throws(StorageError) {
                 try clients.read(folder.path, in: folder.fileSystem)

@@ -43,8 +43,8 @@ struct FindingText {
         }
         let mendable = findings.count { $0.repair != nil }
         let hint: Message = mendable > 0 ? "; '\(run: .doctor, "--fix")' repairs \(mendable)" : ""
- lines.append("\(errors.counted("error")), \(warnings.counted("warning"))" + hint.plainText)
- return lines.joined(separator: "\n")
+        lines.append("\(errors.counted("error")), \(warnings.counted("warning"))" + hint.plainText)
+        return lines.joined(separator: "\n")
     }
 
     private func mark(_ severity: Finding.Severity) -> String {

@@ -1,6 +1,5 @@
 import EnsemblePlan
 import Ensembles
-import Formats
 
 /// Shows something every second: in place on a terminal, table after table in a file.
 struct LiveView {

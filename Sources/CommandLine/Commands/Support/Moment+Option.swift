@@ -1,6 +1,6 @@
 import ArgumentParser
-import InteractiveShell
 import DataHistory
+import InteractiveShell
 import SystemCalls
 
 extension Moment {

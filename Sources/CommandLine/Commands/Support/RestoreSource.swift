@@ -2,7 +2,6 @@ import AviaryRecords
 import Backups
 import DataHistory
 import Ensembles
-import Messages
 import ServerHosts
 import Specs
 import Storage

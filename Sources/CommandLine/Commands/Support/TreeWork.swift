@@ -40,7 +40,7 @@ extension ClientOptions {
         guard let unfinished = error as? Unfinished else { return error }
         let cause = LauncherError(describing: explained(unfinished.cause, addresses))
         return LauncherError(
-cause.code,
+            cause.code,
             "\(cause)\n\(unfinished.state). Repeat the command, and it does the rest")
     }
 }

@@ -1,6 +1,5 @@
 import DataHistory
 import Ensembles
-import Formats
 import ServerCore
 
 /// The heaviest users of an ensemble as a table.

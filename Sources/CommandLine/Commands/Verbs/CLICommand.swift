@@ -2,7 +2,6 @@ import ArgumentParser
 import Configuration
 import Ensembles
 import InteractiveShell
-import Messages
 import ServerDriver
 import ServerProbes
 import Specs
@@ -57,7 +56,7 @@ struct CLICommand: AsyncParsableCommand {
             MonotonicClock.sleep(milliseconds: 100)
         }
         throw LauncherError(
-.unreachable,
+            .unreachable,
             "\(folder.name) is stopped. Start it: \(run: .up, "--ensemble", folder.name)")
     }
 }

@@ -1,8 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
 import Ensembles
-import Formats
-import Messages
 import ServerHosts
 import ServerProbes
 import Specs
@@ -34,18 +32,20 @@ struct ConsoleCommand: ParsableCommand {
             let status = found.status()
             guard status.servers.contains(where: { $0.mode != nil || $0.pid != nil }) else {
                 throw LauncherError(
-.unreachable,
+                    .unreachable,
                     "\(found.folder.name) is stopped. Start it: "
- + "\(run: .up, "--ensemble", found.folder.name)")
+                        + "\(run: .up, "--ensemble", found.folder.name)")
             }
-            guard let place = try ConsolePlace.find(found)?.reachable(from: found.folder, binary: Program.path),
+            guard
+                let place = try ConsolePlace.find(found)?.reachable(
+                    from: found.folder, binary: Program.path),
                 let address = place.address
             else {
                 throw LauncherError(
                     .unreachable,
                     "no running server of \(found.folder.name) has a console. It needs an admin port "
                         + "that no other program has, and no aviary.console=off: "
- + "\(run: .logs, "--ensemble", found.folder.name)")
+                        + "\(run: .logs, "--ensemble", found.folder.name)")
             }
             Program.show(address)
             if !print, try Browser.openConsole(address, of: found.folder) {
@@ -85,8 +85,9 @@ struct ConsoleCommand: ParsableCommand {
         }
         do { return try ensemble.find(name) } catch let error as LauncherError {
             guard name == nil, ensemble.name == nil else { throw error }
-            throw LauncherError(error.code,
- "\(error). A server that you have started yourself has its console at "
+            throw LauncherError(
+                error.code,
+                "\(error). A server that you have started yourself has its console at "
                     + "http://localhost:8080/console")
         }
     }

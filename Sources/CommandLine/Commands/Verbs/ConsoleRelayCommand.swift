@@ -23,7 +23,8 @@ struct ConsoleRelayCommand: ParsableCommand {
             lazy var interruption = Interruption()
             try ConsoleRelay.run(
                 to: port, of: server, try ensemble.find(), isOnlyForFindings: onlyFindings,
-                announce: Program.showAndGoOn, waitForStop: { interruption.wait(milliseconds: 1000) })
+                announce: Program.showAndGoOn,
+                waitForStop: { interruption.wait(milliseconds: 1000) })
         }
     }
 }

@@ -1,7 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
 import Ensembles
-import Formats
 import ServerHosts
 import Specs
 

@@ -44,7 +44,7 @@ struct TopCommand: ParsableCommand {
         guard by == nil else { return }
         if once {
             let message: Message = "--once needs --by; '\(run: .status)' shows every server once"
- throw ValidationError(message.plainText)
+            throw ValidationError(message.plainText)
         }
         if credential != nil { throw ValidationError("--credential needs --by") }
     }

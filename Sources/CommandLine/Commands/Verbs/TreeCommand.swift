@@ -92,7 +92,9 @@ struct TreeOptions: ParsableArguments {
                     // An import must not end halfway because a reader has seen enough.
                     if mode == .compare { Program.show(text) } else { Program.showAndGoOn(text) }
                 }
-                if mode != .compare { _ = try await requests.raise(result.counters, note: Program.note) }
+                if mode != .compare {
+                    _ = try await requests.raise(result.counters, note: Program.note)
+                }
             } catch  where hasChanged {
                 throw Unfinished(state: "\(path) is partly imported", cause: error)
             }

@@ -1,8 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
 import Ensembles
-import Formats
-import Messages
 import Specs
 
 /// The subcommand `aviary wait --for ready|leader|synced`.
@@ -59,9 +57,10 @@ struct WaitCommand: ParsableCommand {
             if interruption.hasCome {
                 throw LauncherError(.interrupted, "interrupted. To keep waiting: '\(run: .wait)'")
             }
-            let details: Message = spec.map { "'\(run: .status, $0)'" } ?? "'\(run: .status)' and '\(run: .logs)'"
- throw LauncherError(
- .unreachable,
+            let details: Message =
+                spec.map { "'\(run: .status, $0)'" } ?? "'\(run: .status)' and '\(run: .logs)'"
+            throw LauncherError(
+                .unreachable,
                 "\(found.name) is not \(condition == .leader ? "led" : condition.rawValue) "
                     + "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
                     + "Details: \(details)")
