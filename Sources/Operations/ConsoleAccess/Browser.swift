@@ -1,4 +1,6 @@
 package import Ensembles
+import Formats
+import ServerHosts
 internal import SystemCalls
 
 /// The browser of this user.

@@ -1,5 +1,5 @@
 import Configuration
-import Ensembles
+package import Ensembles
 import ServerHosts
 import ServerProbes
 import Specs

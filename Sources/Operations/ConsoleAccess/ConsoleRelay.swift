@@ -1,6 +1,9 @@
-import Ensembles
+package import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
+import Specs
+import SystemCalls
 
 /// The background process that leads a port of this machine to a console that it cannot reach directly.
 ///

@@ -1,4 +1,5 @@
 import Dispatch
+import EnsembleDoctor
 import Ensembles
 import ServerDriver
 import ServerHosts

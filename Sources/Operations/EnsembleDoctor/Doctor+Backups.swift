@@ -1,6 +1,7 @@
 // Whether an earlier moment of the ensemble can be brought back.
 
 internal import EnsemblePlan
+import Messages
 internal import ServerHosts
 
 /// What this machine knows of the backups of an ensemble.

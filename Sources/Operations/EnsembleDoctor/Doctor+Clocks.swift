@@ -1,5 +1,6 @@
 // Checks of the clocks. The servers do not need them to agree, but logs and znodes with a TTL do.
 
+import Messages
 internal import ServerHosts
 internal import Specs
 

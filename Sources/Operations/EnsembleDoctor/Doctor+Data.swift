@@ -1,6 +1,7 @@
 // Checks of a server's data: directories, snapshots, epochs, and the disk.
 
 internal import EnsemblePlan
+import Messages
 internal import ServerHosts
 internal import Specs
 
@@ -37,7 +38,7 @@ extension Doctor {
                     "this user cannot write to \(directory.path)",
                     remedy:
                         "ls -ld \(word(directory.path))   # let this user write there, by chown, "
-                        + "chmod or mount"))
+                        ++ "chmod or mount"))
         }
         if let free = directory.freeBytes, free < Doctor.freeBytesMin {
             findings.append(
@@ -88,7 +89,7 @@ extension Doctor {
             "recovery-interrupted", .error,
             "a recovery was interrupted: some servers have their new data, others do not",
             remedy: command(.recover, options)
-                + "   # the same command again completes it")
+                ++ "   # the same command again completes it")
     }
 
     func examineHistory(_ server: ServerFacts) -> [Finding] {
@@ -100,7 +101,8 @@ extension Doctor {
                 Finding(
                     "snapshot-missing", .error, server: server.id,
                     "server \(server.id) has a log but no snapshot: it cannot start",
-                    remedy: command(.replace, [server.id]) + "   # the new server copies the data"))
+                    remedy: command(.replace, [server.id]) ++ "   # the new server copies the data")
+            )
         }
         if !server.isRunning, let damage = server.damage {
             findings.append(

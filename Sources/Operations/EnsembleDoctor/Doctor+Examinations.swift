@@ -1,6 +1,7 @@
 // The examinations of `doctor` and `check`: each collects facts, and lets the doctor judge them.
 
 internal import Backups
+import Configuration
 package import Ensembles
 internal import ServerDriver
 internal import ServerHosts

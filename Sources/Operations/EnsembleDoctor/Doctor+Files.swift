@@ -1,5 +1,6 @@
 internal import AviaryRecords
 internal import Configuration
+import Messages
 internal import ServerHosts
 internal import Specs
 
@@ -12,7 +13,7 @@ extension Doctor {
                 Finding(
                     "zoo-cfg-missing", .error, server: server.id,
                     "server \(server.id) has no zoo.cfg",
-                    remedy: startAnew([server]) + "   # writes it again",
+                    remedy: startAnew([server]) ++ "   # writes it again",
                     repair: server.isRunning ? nil : .start(server: server.id))
             ]
         }
@@ -28,7 +29,7 @@ extension Doctor {
                 String(describing: problem),
                 remedy: server.editedKeys.isEmpty
                     ? editSpec("correct it there, under config")
-                    : startAnew([server]) + "   # writes it again, from the spec")
+                    : startAnew([server]) ++ "   # writes it again, from the spec")
         }
         if !server.editedKeys.isEmpty {
             let keys = server.editedKeys.joined(separator: ", ")
@@ -37,7 +38,8 @@ extension Doctor {
                     "zoo-cfg-edited", .warning, server: server.id,
                     "\(keys) in zoo.cfg of server \(server.id) was edited by hand: the next start "
                         + "writes the values of the spec again",
-                    remedy: startAnew([server]) + "   # or add the edit to the spec, under config"))
+                    remedy: startAnew([server]) ++ "   # or add the edit to the spec, under config")
+            )
         }
         return findings
     }
@@ -75,7 +77,7 @@ extension Doctor {
                     "myid-differs", .error, server: server.id,
                     "\(file) says \(id), but this is server \(server.id). If the data belongs to "
                         + "server \(id), it must not vote under another id",
-                    remedy: command(.replace, [server.id]) + "   # a new server with its own data")
+                    remedy: command(.replace, [server.id]) ++ "   # a new server with its own data")
             ]
         case .id: return []
         }
@@ -98,7 +100,7 @@ extension Doctor {
                     "removed", .error, server: server.id,
                     "server \(server.id) is not in the member list of its own files: it was "
                         + "removed, and cannot start",
-                    remedy: command(.apply) + "   # moves its files away, or lets it join again")
+                    remedy: command(.apply) ++ "   # moves its files away, or lets it join again")
             ]
         }
         guard server.isRunning, let committed = facts.committed, members.version > 0,
@@ -124,7 +126,7 @@ extension Doctor {
         guard !facts.isPlanned, !facts.isExternal, let last = servers.last,
             !servers.contains(where: { $0.editedKeys.contains("dataDir") })
         else { return mend("dataDir", of: servers, "give each its own dataDir") }
-        return command(.replace, [last.id]) + "   # the new server has its own directory"
+        return command(.replace, [last.id]) ++ "   # the new server has its own directory"
     }
 
     /// Compares the servers' binaries: different ones are allowed, but only for a short time.

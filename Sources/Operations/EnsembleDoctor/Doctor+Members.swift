@@ -1,6 +1,7 @@
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+import Messages
 internal import ServerHosts
 internal import Specs
 
@@ -40,7 +41,8 @@ extension Doctor {
                 drift(
                     "not-in-spec", member.id, "is in the ensemble but not in the spec",
                     remedy: isStranger(member.id)
-                        ? command(.remove, "\(member.id)") + "   # or apply a spec that contains it"
+                        ? command(.remove, "\(member.id)")
+                            ++ "   # or apply a spec that contains it"
                         : nil
                 ))
         }
@@ -138,7 +140,7 @@ extension Doctor {
                     "reconfig-forbidden", .warning,
                     "reconfigEnabled is true, but not every server knows the credential that may "
                         + "change the members",
-                    remedy: command(.roll) + "   # each server restarts and learns it"))
+                    remedy: command(.roll) ++ "   # each server restarts and learns it"))
         }
         if !skips.isEmpty {
             findings.append(
@@ -154,7 +156,7 @@ extension Doctor {
                     "the operator's credential is missing: the members cannot be changed without a "
                         + "new one",
                     remedy: command(.apply)
-                        + "   # creates one, and each server restarts to learn it"))
+                        ++ "   # creates one, and each server restarts to learn it"))
         }
         if facts.isCredentialPublic, let file = facts.credentialFile {
             findings.append(
@@ -189,7 +191,7 @@ extension Doctor {
                 Finding(
                     "change-interrupted", .warning, "a change was interrupted and is not complete",
                     remedy: "\(command(.apply))   # continues it; "
-                        + "\(command(.apply, "--abandon")) gives it up"))
+                        ++ "\(command(.apply, "--abandon")) gives it up"))
         }
         return findings
     }

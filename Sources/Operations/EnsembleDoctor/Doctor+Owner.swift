@@ -1,4 +1,5 @@
 internal import AviaryRecords
+import Messages
 internal import ServerHosts
 internal import Specs
 internal import Storage
@@ -22,7 +23,7 @@ extension Doctor {
                 "data-unknown", server,
                 "\(DataIdentity.path(in: path)) is damaged: the owner of the data is unknown",
                 remedy: "rm \(word(DataIdentity.path(in: path)))   "
-                    + "# if the data belongs to server \(server.id)")
+                    ++ "# if the data belongs to server \(server.id)")
         }
         guard let place = directory.identity else { return nil }
         let check = IdentityCheck(
@@ -43,14 +44,14 @@ extension Doctor {
             if facts.isPlanned { return emptied("data-removed", server, path, text) }
             return found(
                 "data-removed", server, text,
-                remedy: command(.apply) + "   # lets it join again, or moves its files away")
+                remedy: command(.apply) ++ "   # lets it join again, or moves its files away")
         case .copy(let original):
             return found(
                 "data-copied", server,
                 "\(path) is a copy of \(original), which still exists: two servers with the same "
                     + "data can lose acknowledged writes",
                 remedy: "mv \(word(path)) \(word(path + ".copy")) && mv \(word(original)) "
-                    + "\(word(path))   # unless a server runs from \(original)")
+                    ++ "\(word(path))   # unless a server runs from \(original)")
         }
     }
 

@@ -1,6 +1,7 @@
 internal import AviaryRecords
 internal import EnsemblePlan
 internal import Ensembles
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
@@ -58,7 +59,7 @@ extension Doctor {
                     remedy: holder.count > 1
                         ? Message(holder[1])
                         : "ss -tanp sport = :\(taken.port)   # shows the program; stop it, or "
-                            + "choose another port")
+                        ++ "choose another port")
             }
         }
         return findings
@@ -74,7 +75,7 @@ extension Doctor {
             "server \(server.id) does not answer srvr at \(server.host):\(server.port)",
             remedy:
                 "echo srvr | nc \(server.host) \(server.port)   # start it, or add srvr "
-                + "to its 4lw.commands.whitelist")
+                ++ "to its 4lw.commands.whitelist")
     }
 
     func examineProcess(_ server: ServerFacts) -> [Finding] {
@@ -91,7 +92,7 @@ extension Doctor {
                     remedy: server.damage != nil
                         ? replacement(of: server)
                         : command(.start, [server.id])
-                            + (server.failure == nil ? "" : "   # after you have corrected that"),
+                        ++ (server.failure == nil ? "" : "   # after you have corrected that"),
                     repair: server.isStoppedOnPurpose || server.damage != nil
                         ? nil : .start(server: server.id))
             ]
@@ -107,9 +108,9 @@ extension Doctor {
         guard server.mode != nil else {
             if facts.isExternal { return [unanswered(server)] }
             // No restart changes a promise.
-            let remedy =
+            let remedy: Message =
                 epochBeforePromise(of: server) == nil
-                ? command(.restart, [server.id]) + "   # why: \(command(.logs, [server.id]))"
+                ? command(.restart, [server.id]) ++ "   # why: \(command(.logs, [server.id]))"
                 : replacement(of: server)
             return [
                 Finding(
@@ -125,7 +126,7 @@ extension Doctor {
                     "server-behind", .warning, server: server.id,
                     "server \(server.id) is \(lag) transactions behind the leader",
                     remedy: command(.wait, "--for synced")
-                        + "   # if needed with a larger --timeout"))
+                        ++ "   # if needed with a larger --timeout"))
         }
         if !server.pending.isEmpty {
             findings.append(
@@ -143,7 +144,7 @@ extension Doctor {
                     "configuration-behind", .warning, server: server.id,
                     "server \(server.id) uses configuration version \(version), but the leader "
                         + "uses \(hex(committed.version))",
-                    remedy: command(.wait) + "   # it catches up, or a restart helps"))
+                    remedy: command(.wait) ++ "   # it catches up, or a restart helps"))
         }
         return findings
     }

@@ -40,7 +40,7 @@ extension Doctor {
     func mend(_ key: String, of servers: [ServerFacts], _ edit: String) -> Message {
         let edited = servers.filter { $0.editedKeys.contains(key) }
         guard edited.isEmpty else {
-            return startAnew(edited) + "   # writes zoo.cfg again, from the spec"
+            return startAnew(edited) ++ "   # writes zoo.cfg again, from the spec"
         }
         return editSpec(edit)
     }
@@ -53,18 +53,18 @@ extension Doctor {
         if let file = facts.specFile {
             if facts.isPlanned { return "\(editor) \(word(file))   # \(edit)" }
             return byHand("change zoo.cfg on the servers' hosts: \(edit)")
-                + "; then \(command(.roll))"
+                ++ "; then \(command(.roll))"
         }
         let file = word(facts.specOnRecord ?? "\(facts.ensemble)-now.yaml")
         let spec: Message = facts.specOnRecord == nil ? "\(command(.spec)) > \(file) && " : ""
-        return spec + "\(editor) \(file) && \(run: .apply, file, "-e", facts.ensemble)   # \(edit)"
+        return spec ++ "\(editor) \(file) && \(run: .apply, file, "-e", facts.ensemble)   # \(edit)"
     }
 
     /// Returns the command that puts a new server in the place of one without usable data.
     func replacement(of server: ServerFacts) -> Message {
         margin.mayFail == nil
             ? bringBackMajority
-            : command(.replace, [server.id]) + "   # the new server copies the data"
+            : command(.replace, [server.id]) ++ "   # the new server copies the data"
     }
 
     /// The command that brings missing servers back; hosts that do not answer are left to the
@@ -77,7 +77,7 @@ extension Doctor {
     /// The command that lets clients get answers again.
     var bringBackMajority: Message {
         if isDataOfMajorityLost {
-            return command(.recover) + "   # a majority has lost its data: this says what is left"
+            return command(.recover) ++ "   # a majority has lost its data: this says what is left"
         }
         let recovery: Message
         if facts.isExternal {

@@ -2,6 +2,7 @@ internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
 internal import Ensembles
+import Messages
 internal import ServerHosts
 internal import ServerProbes
 
@@ -57,12 +58,12 @@ extension Doctor {
             }
             // A roll needs a majority.
             return (margin.mayFail == nil ? startAnew(facts.servers) : command(.roll))
-                + "   # after you have renewed the file"
+                ++ "   # after you have renewed the file"
         case .files, .tree:
             let task =
                 "check the disk, and jobs that delete files. The next start ends this warning"
             guard !facts.isExternal else { return byHand(task) }
-            return command(.logs, ids) + "   # \(task)"
+            return command(.logs, ids) ++ "   # \(task)"
         }
     }
 
@@ -98,7 +99,7 @@ extension Doctor {
                 "stop \(named(odd)) and move the version-2 folders there away. Start again when "
                     + "another server leads")
             : "\(command(.stop, odd)) && \(command(.replace, odd))"
-                + "   # the new server copies the tree of the majority"
+            ++ "   # the new server copies the tree of the majority"
         return [
             Finding(
                 "tree-differs", .error, server: odd.count == 1 ? odd[0] : nil,

@@ -1,3 +1,4 @@
+import Messages
 internal import ServerHosts
 internal import Specs
 
@@ -26,7 +27,7 @@ package struct Doctor: Sendable {
                 Finding(
                     "cannot-start", .error, text,
                     remedy: "\(run: .up, doctor.word(facts.specFile ?? ""))   # after you have "
-                        + "corrected that")
+                        ++ "corrected that")
             }
         let isLost = doctor.isDataOfMajorityLost
         let findings = (isLost ? doctor.withoutEmptyStarts(all) : all) + known
@@ -72,7 +73,7 @@ package struct Doctor: Sendable {
                 Finding(
                     "host-unreachable", .error, server: server.id,
                     "server \(server.id) cannot be checked: \(problem)",
-                    remedy: command(.status) + "   # are the others enough? Then repair its host")
+                    remedy: command(.status) ++ "   # are the others enough? Then repair its host")
             ]
         }
         if facts.isPlanned {

@@ -4,6 +4,7 @@ internal import Ensembles
 internal import ServerHosts
 internal import Specs
 internal import Storage
+import SystemCalls
 
 extension ManagedEnsemble {
     /// Makes the repairs that the findings offer, and tells `report` of each; false if there is none.

@@ -2,11 +2,12 @@ internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
-package import Ensembles
+import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
 internal import Storage
+import SystemCalls
 
 /// Collects the facts about the servers of an ensemble, on all hosts, for the doctor.
 ///

@@ -52,7 +52,7 @@ package struct Finding: Equatable, Sendable {
         self.severity = severity
         self.server = server
         self.text = text
-        self.remedy = Message(preparation) + remedy
+        self.remedy = Message(preparation) ++ remedy
         self.repair = repair
         isStart =
             preparation.isEmpty

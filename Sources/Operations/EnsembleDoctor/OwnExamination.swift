@@ -1,8 +1,8 @@
-import EnsembleDoctor
-import Ensembles
-import ServerDriver
+package import Ensembles
+package import ServerDriver
 import ServerHosts
-import Specs
+package import Specs
+import SystemCalls
 
 /// Lets the doctor examine the ensemble to which a running server belongs, for its console.
 package struct OwnExamination: Sendable {

@@ -5,6 +5,7 @@ internal import AviaryRecords
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
+import SystemCalls
 
 /// Reads a server's clock from its answers.
 ///

@@ -8,6 +8,7 @@ internal import Configuration
 internal import ServerHosts
 internal import Specs
 internal import Storage
+import SystemCalls
 
 /// A start that ends before the server serves clients.
 struct StartRehearsal {

@@ -89,8 +89,8 @@ private struct ConfigurationReader {
             throw LauncherError(
                 .wrong,
                 "\(candidate) lists no server, but \(path) takes its members from it. Copy the "
-                    + "file from another server of the ensemble, or import that server: "
-                    + "\(run: .import, "HOST:PORT")")
+                    ++ "file from another server of the ensemble, or import that server: "
+                    ++ "\(run: .import, "HOST:PORT")")
         }
         throw LauncherError(
             .wrong,

@@ -46,7 +46,7 @@ struct ConfigurationImport {
                 throw LauncherError(
                     .wrong,
                     "\(first.path) belongs to a standalone server. Import it alone: "
-                        + "\(run: .import, first.path)")
+                        ++ "\(run: .import, first.path)")
             }
             return standalone(first)
         }
@@ -74,8 +74,8 @@ struct ConfigurationImport {
         adopt(file, &server)
         notes.append(
             "\(file.path) belongs to a standalone server. To continue with its data: stop the "
-                + "server, then \(run: .up, "SPEC"). To have three servers after that: "
-                + "\(run: .scale, 3)")
+                ++ "server, then \(run: .up, "SPEC"). To have three servers after that: "
+                ++ "\(run: .scale, 3)")
         var spec = EnsembleSpec(
             name: name, runtime: .process, config: entries(of: file), servers: [server])
         // The clients can be on any machine.
@@ -165,8 +165,8 @@ struct ConfigurationImport {
         guard files.count == 1, let only = files.first, !ids.isEmpty else { return }
         notes.append(
             "server \(ids.map(String.init).joined(separator: ", ")): the data directory and the "
-                + "admin port are not in \(only.path), because several servers share a host. Name "
-                + "the zoo.cfg of each server")
+                ++ "admin port are not in \(only.path), because several servers share a host. Name "
+                ++ "the zoo.cfg of each server")
     }
 
     private func clientPort(of member: Member) throws(LauncherError) -> Int {

@@ -4,7 +4,7 @@ package import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
-import Messages
+package import Messages
 package import Specs
 
 /// A spec that describes an existing ensemble, with notes about settings that it cannot express.
@@ -77,6 +77,6 @@ package struct EnsembleImport: Equatable, Sendable {
         throw LauncherError(
             .wrong,
             "a spec cannot describe this ensemble:\n\(mistakes.joined(separator: "\n"))\n"
-                + "'\(run: .schema)' prints the format of a spec")
+                ++ "'\(run: .schema)' prints the format of a spec")
     }
 }

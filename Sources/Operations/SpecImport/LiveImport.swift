@@ -82,7 +82,7 @@ extension EnsembleImport {
         if found.count == 1, found[0].isDoubtful, membership.members.count > 1 {
             result.notes.append(
                 "only the leader at \(found[0].address) has told the members, and Apache ZooKeeper's "
-                    + "leader can show old ones. If a server.N line was ever changed, name a follower too"
+                    ++ "leader can show old ones. If a server.N line was ever changed, name a follower too"
             )
         }
         for member in membership.members {
@@ -150,7 +150,7 @@ extension EnsembleImport {
         throw LauncherError(
             .unreachable,
             "no server answers at \(text) (\(error.message)). '\(run: .cli, "-server", text)' "
-                + "shows more. To import files instead: \(run: .import, "ZOO_CFG…")")
+                ++ "shows more. To import files instead: \(run: .import, "ZOO_CFG…")")
     }
 
     /// Returns the members without a known client port that serve at the port of a named server.
@@ -224,7 +224,7 @@ extension EnsembleImport {
             throw LauncherError(
                 .failed,
                 "the server at \(alone.address) is standalone, so it has no members. Import its "
-                    + "file: \(run: .import, "ZOO_CFG")")
+                    ++ "file: \(run: .import, "ZOO_CFG")")
         }
         guard let newest = found.max(by: { $0.members.version < $1.members.version }) else {
             return Membership(version: 0, members: [])

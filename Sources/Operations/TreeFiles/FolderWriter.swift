@@ -3,6 +3,7 @@ import Messages
 internal import ServerHosts
 internal import Specs
 internal import Storage
+import SystemCalls
 
 /// Writes znodes as files, and replaces the files of an earlier export when all are complete.
 struct FolderWriter {
