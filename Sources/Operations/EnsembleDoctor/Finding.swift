@@ -1,4 +1,4 @@
-package import EnsemblePlan
+import EnsemblePlan
 package import Formats
 package import Messages
 

@@ -1,6 +1,7 @@
 import Configuration
 import EnsembleDoctor
 import Ensembles
+import Messages
 import ServerDriver
 import ServerHosts
 import ServerProbes

@@ -3,6 +3,7 @@ import AviaryRecords
 import Configuration
 import DataHistory
 import Ensembles
+import Messages
 import ServerHosts
 import Specs
 import Storage

@@ -1,6 +1,8 @@
 import ArgumentParser
 import EnsembleDoctor
 import EnsemblePlan
+import Formats
+import Messages
 
 /// The text that shows findings to people.
 struct FindingText {

@@ -1,5 +1,7 @@
 import EnsemblePlan
 import Ensembles
+import Formats
+import SystemCalls
 
 /// Shows something every second: in place on a terminal, table after table in a file.
 struct LiveView {

@@ -1,3 +1,4 @@
+import ConsoleAccess
 import EnsemblePlan
 import Ensembles
 import Formats

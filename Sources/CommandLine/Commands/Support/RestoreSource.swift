@@ -2,6 +2,7 @@ import AviaryRecords
 import Backups
 import DataHistory
 import Ensembles
+import Messages
 import ServerHosts
 import Specs
 import Storage

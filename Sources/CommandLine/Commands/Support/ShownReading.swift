@@ -1,5 +1,6 @@
 import Storage
 import Synchronization
+import SystemCalls
 
 /// A file system for long histories: a line on standard error shows how far the reading is.
 final class ShownReading: FileSystem {

@@ -1,5 +1,6 @@
 import DataHistory
 import Ensembles
+import Formats
 import ServerCore
 
 /// The heaviest users of an ensemble as a table.

@@ -2,6 +2,7 @@ import ArgumentParser
 import Configuration
 import Ensembles
 import InteractiveShell
+import Messages
 import ServerDriver
 import ServerProbes
 import Specs

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ConsoleAccess
 import EnsemblePlan
 import Ensembles
+import Messages
 import ServerHosts
 import ServerProbes
 import Specs
@@ -34,7 +36,7 @@ struct ConsoleCommand: ParsableCommand {
                 throw LauncherError(
                     .unreachable,
                     "\(found.folder.name) is stopped. Start it: "
-                        + "\(run: .up, "--ensemble", found.folder.name)")
+                        ++ "\(run: .up, "--ensemble", found.folder.name)")
             }
             guard
                 let place = try ConsolePlace.find(found)?.reachable(
@@ -44,8 +46,8 @@ struct ConsoleCommand: ParsableCommand {
                 throw LauncherError(
                     .unreachable,
                     "no running server of \(found.folder.name) has a console. It needs an admin port "
-                        + "that no other program has, and no aviary.console=off: "
-                        + "\(run: .logs, "--ensemble", found.folder.name)")
+                        ++ "that no other program has, and no aviary.console=off: "
+                        ++ "\(run: .logs, "--ensemble", found.folder.name)")
             }
             Program.show(address)
             if !print, try Browser.openConsole(address, of: found.folder) {

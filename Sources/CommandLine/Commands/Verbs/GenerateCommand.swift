@@ -4,6 +4,7 @@ import Formats
 import ServerHosts
 import Specs
 import Storage
+import SystemCalls
 
 /// The subcommand `aviary generate SPEC --out DIR`.
 struct GenerateCommand: ParsableCommand {

@@ -1,8 +1,10 @@
 import ArgumentParser
 import EnsemblePlan
+import Messages
 import ServerHosts
 import SpecImport
 import Specs
+import SystemCalls
 
 /// The subcommand `aviary import HOST:PORT,…|PATH…`.
 struct ImportCommand: AsyncParsableCommand {
@@ -58,7 +60,7 @@ struct ImportCommand: AsyncParsableCommand {
                 text.last == "\n" ? text : text + "\n", asked: Files.absolute(out))
             Program.note(
                 "wrote the spec of \(name) to \(out). To compare it with the servers: "
-                    + "'\(run: .plan, out)'")
+                    ++ "'\(run: .plan, out)'")
         }
     }
 }

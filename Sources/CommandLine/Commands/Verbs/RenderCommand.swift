@@ -3,6 +3,7 @@ import Manifests
 import ServerHosts
 import Specs
 import Storage
+import SystemCalls
 
 /// The subcommand `aviary render compose|kubernetes|systemd [SPEC]`.
 struct RenderCommand: ParsableCommand {

@@ -4,6 +4,8 @@ import AviaryRecords
 import DataHistory
 import EnsemblePlan
 import Ensembles
+import Formats
+import Messages
 import ServerHosts
 import Specs
 import Storage

@@ -1,4 +1,5 @@
 import ArgumentParser
+import EnsembleDoctor
 import ServerDriver
 
 /// The verb `aviary server ZOO_CFG`.

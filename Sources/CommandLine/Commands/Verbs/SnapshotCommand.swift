@@ -60,7 +60,7 @@ struct SnapshotCommand: ParsableCommand {
             guard (try? scan.next()) != nil else { return }
             Program.note(
                 "This is not the present data: the snapshot is of \(file.zxid), and later changes "
-                    + "are in the log. To see them: \(run: .log)")
+                    ++ "are in the log. To see them: \(run: .log)")
         }
     }
 

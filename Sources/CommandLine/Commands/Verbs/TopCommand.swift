@@ -1,5 +1,6 @@
 import ArgumentParser
 import Ensembles
+import Messages
 import ServerCore
 import ServerHosts
 

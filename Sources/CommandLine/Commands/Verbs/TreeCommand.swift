@@ -5,6 +5,7 @@ import EnsemblePlan
 import Formats
 import Messages
 import Specs
+import SystemCalls
 import TreeFiles
 
 /// The subcommand `aviary tree export|import|diff`.
@@ -109,7 +110,7 @@ struct TreeOptions: ParsableArguments {
             throw LauncherError(
                 .misused,
                 "\(directory) has no znodes, and --delete would delete all of \(path). For that, type "
-                    + "'\(run: .cli, "deleteall", path)'")
+                    ++ "'\(run: .cli, "deleteall", path)'")
         }
         return folder
     }

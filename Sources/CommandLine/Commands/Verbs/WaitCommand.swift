@@ -1,6 +1,8 @@
 import ArgumentParser
 import EnsemblePlan
 import Ensembles
+import Formats
+import Messages
 import Specs
 
 /// The subcommand `aviary wait --for ready|leader|synced`.
