@@ -148,7 +148,10 @@ let package = Package(
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(
             "Server/DataHistory",
-            ["AviaryJute", "AviaryRecords", "Formats", "ServerCore", "Storage", "Tree"]),
+            [
+                "AviaryJute", "AviaryRecords", "Configuration", "Formats", "Messages", "ServerCore",
+                "Storage", "SystemCalls", "Tree",
+            ]),
         // What is left of an ensemble that has lost a majority of its disks
         module(
             "Server/Salvage",
@@ -234,8 +237,8 @@ let package = Package(
             "Operations/TreeFiles",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "DataHistory",
-                "EnsemblePlan", "Formats", "GuardedCommands", "Messages", "ServerHosts",
-                "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "EnsemblePlan", "Formats", "GuardedCommands", "Messages", "ServerHosts", "Specs",
+                "Storage", "SystemCalls",
             ]),
         // The temporary ensemble of `aviary test`, and the faults of `--chaos`
         module(
@@ -255,12 +258,17 @@ let package = Package(
         module(
             "Operations/EnsembleDoctor",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
-                "Ensembles", "Formats", "ServerHosts", "ServerProbes", "Specs", "Storage",
-                "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Backups", "Configuration",
+                "EnsemblePlan", "Ensembles", "Formats", "Messages", "ServerDriver", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // Finds the console of an ensemble, relays a port to it, and opens it in a browser
-        module("Operations/ConsoleAccess", []),
+        module(
+            "Operations/ConsoleAccess",
+            [
+                "Configuration", "EnsembleDoctor", "Ensembles", "Formats", "Messages",
+                "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "SystemCalls",
+            ]),
 
         // MARK: CommandLine: arguments and output
 
@@ -275,9 +283,9 @@ let package = Package(
         module(
             "CommandLine/Commands",
             [
-                "ArgumentParser", "AviaryClient", "AviaryJute", "AviaryRecipes", "AviaryRecords",
-                "Backups", "CReaper", "Configuration", "ContainerImage", "DataHistory",
-                "EnsembleDoctor", "EnsemblePlan", "Ensembles", "Faults", "Formats",
+                "ArgumentParser", "AviaryClient", "AviaryRecipes", "AviaryRecords", "Backups",
+                "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory", "EnsembleDoctor",
+                "EnsemblePlan", "Ensembles", "Faults", "Formats", "GuardedCommands",
                 "InteractiveShell", "Manifests", "Messages", "Runtimes", "Salvage", "ServerCore",
                 "ServerDriver", "ServerHosts", "ServerProbes", "SpecImport", "Specs", "Storage",
                 "SystemCalls", "Takeover", "TreeFiles",
@@ -379,16 +387,17 @@ let package = Package(
         tests(
             "Operations/OperationsTests",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "ContainerImage", "EnsembleDoctor",
-                "EnsemblePlan", "Ensembles", "Manifests", "ServerHosts", "ServerProbes",
-                "SpecImport", "Specs", "Storage", "Takeover", "TreeFiles",
+                "ArgumentParser", "AviaryJute", "AviaryRecords", "Commands", "Configuration",
+                "ConsoleAccess", "ContainerImage", "EnsembleDoctor", "EnsemblePlan", "Ensembles",
+                "Faults", "Formats", "GuardedCommands", "Manifests", "Messages", "ServerHosts",
+                "ServerProbes", "SpecImport", "Specs", "Storage", "Takeover", "TreeFiles",
             ]),
         tests(
             "CommandLine/CommandsTests",
             [
-                "ArgumentParser", "AviaryRecords", "Commands", "Configuration", "EnsembleDoctor",
-                "EnsemblePlan", "Ensembles", "Faults", "Runtimes", "ServerCore", "ServerDriver",
-                "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "ArgumentParser", "AviaryRecords", "Commands", "Configuration", "EnsemblePlan",
+                "Ensembles", "Messages", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
+                "ServerProbes", "Specs", "Storage",
             ]),
         tests(
             "CommandLine/InteractiveShellTests",

@@ -1,5 +1,6 @@
 import AviaryRecords
 import Configuration
+import DataHistory
 import Messages
 import Salvage
 import ServerProbes

@@ -41,6 +41,6 @@ extension ClientOptions {
         let cause = LauncherError(describing: explained(unfinished.cause, addresses))
         return LauncherError(
             cause.code,
-            "\(cause)\n\(unfinished.state). Repeat the command, and it does the rest")
+            cause.message ++ "\n\(unfinished.state). Repeat the command, and it does the rest")
     }
 }

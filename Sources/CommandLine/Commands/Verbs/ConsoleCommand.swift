@@ -89,8 +89,8 @@ struct ConsoleCommand: ParsableCommand {
             guard name == nil, ensemble.name == nil else { throw error }
             throw LauncherError(
                 error.code,
-                "\(error). A server that you have started yourself has its console at "
-                    + "http://localhost:8080/console")
+                error.message ++ ". A server that you have started yourself has its console at "
+                    ++ "http://localhost:8080/console")
         }
     }
 }

@@ -50,7 +50,7 @@ struct ImportCommand: AsyncParsableCommand {
         try await Program.run {
             let existing = ExistingServers(sources: sources, credential: credential)
             let found = try await existing.imported(as: name)
-            for note in found.notes { Program.note("aviary: \(note)") }
+            for note in found.notes { Program.note("aviary: " ++ note) }
             let text = output.json ? found.spec.json.text : found.spec.yaml
             guard let out else {
                 Program.show(text.last == "\n" ? String(text.dropLast()) : text)

@@ -64,8 +64,8 @@ struct WaitCommand: ParsableCommand {
             throw LauncherError(
                 .unreachable,
                 "\(found.name) is not \(condition == .leader ? "led" : condition.rawValue) "
-                    + "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
-                    + "Details: \(details)")
+                    ++ "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
+                    ++ "Details: \(details)")
         }
     }
 
