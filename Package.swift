@@ -365,9 +365,10 @@ let package = Package(
         tests(
             "Server/ServerDriverTests",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
+                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats",
                 "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL",
                 "ServerCore", "ServerDriver", "ServerProbes", "Simulation", "Storage",
+                "SystemCalls",
             ]),
         tests("Server/StorageTests", ["AviaryJute", "AviaryRecords", "Simulation", "Storage"]),
         tests("Server/TreeTests", ["AviaryJute", "AviaryRecords", "Tree"]),

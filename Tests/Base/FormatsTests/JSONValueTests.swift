@@ -1,7 +1,6 @@
+import Formats
 import Foundation
 import Testing
-
-@testable import EnsemblePlan
 
 @Test func `printed JSON is read back unchanged`() throws {
     let text = "a \"quoted\" \\ path\n\t\u{1} é 🐦"

@@ -1,10 +1,10 @@
 import AviaryRecords
-import Simulation
 import Storage
 import Testing
 import Tree
 
 @testable import ServerCore
+@testable import Simulation
 
 /// A leader orders a learner to truncate its log, but the learner's disk cannot go back that far.
 ///

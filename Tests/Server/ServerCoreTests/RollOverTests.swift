@@ -1,8 +1,8 @@
 import AviaryJute
 import AviaryRecords
-import Quorum
 import Testing
 
+@testable import Quorum
 @testable import ServerCore
 
 // The last zxid of an epoch: no write is lost, and the counter does not overflow into the epoch.

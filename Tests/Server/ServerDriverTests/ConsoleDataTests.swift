@@ -1,6 +1,6 @@
 import AviaryJute
 import AviaryRecords
-import EnsemblePlan
+import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore

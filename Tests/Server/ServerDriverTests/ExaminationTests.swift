@@ -1,7 +1,8 @@
-import EnsemblePlan
+import Formats
 import NIOCore
 import ServerCore
 import ServerProbes
+import SystemCalls
 import Testing
 
 @testable import ServerDriver

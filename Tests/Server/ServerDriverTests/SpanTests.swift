@@ -1,13 +1,13 @@
 import AviaryRecords
 import Configuration
-import EnsemblePlan
+import Formats
 import NIOCore
 import NIOPosix
 import Storage
 import Testing
 
-@testable import ServerDriver
 @testable import ServerCore
+@testable import ServerDriver
 @testable import Simulation
 
 /// A request that took 1.5 s: 0.2 s for the disk, the rest for the quorum.

@@ -3,7 +3,7 @@ package enum AviaryVersion {
     private static let major = 0, minor = 1, patch = 0
     /// The release of Apache ZooKeeper whose protocol and file formats the server has.
     private static let apache = "3.9.5"
-    /// Clients parse a time of the build. It is fixed, so that two builds make the same bytes.
+    /// The time of the build, which is fixed so that two builds make the same bytes.
     private static let builtOn = "2026-11-21 00:00 UTC"
 
     /// What `aviary --version` prints.
