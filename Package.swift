@@ -228,9 +228,17 @@ let package = Package(
         module(
             "Operations/Backups",
             [
-                "AviaryJute", "AviaryRecords", "DataHistory", "EnsemblePlan", "Formats", "Messages",
-                "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
-                "SystemCalls", "Tree",
+                "AviaryJute", "AviaryRecords", "Configuration", "DataHistory", "EnsemblePlan",
+                "Ensembles", "Formats", "Messages", "ServerCore", "ServerDriver", "ServerHosts",
+                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Tree",
+            ]),
+        // Restore to a past moment, and recovery after the loss of a majority
+        module(
+            "Operations/EnsembleRecovery",
+            [
+                "AviaryRecords", "Backups", "Configuration", "DataHistory", "EnsemblePlan",
+                "Ensembles", "Formats", "Messages", "Salvage", "ServerHosts", "ServerProbes",
+                "Specs", "Storage", "SystemCalls",
             ]),
         // Subtrees as files: export, comparison and import; and the changes of a subtree
         module(

@@ -65,18 +65,3 @@ private func withHome(_ names: [String], _ body: (EnsembleHome) throws -> Void) 
         #expect(try home.folder("kept").load() == spec)
     }
 }
-
-@Test func `a home remembers restores until the clock has passed their epochs`() throws {
-    try withHome([]) { home throws in
-        func at(_ second: Int64) -> RestoredEpochs {
-            RestoredEpochs(in: home, at: (1_767_225_600 + second) * 1000)
-        }
-        // The clock knows the first one. The second one comes from a wrong clock.
-        try at(50_000).remember(Epoch(50_000))
-        #expect(throws: LauncherError.self) { try at(50_000).remember(Epoch(900_000_000)) }
-        #expect(at(50_000).latest == .zero && !FileManager.default.fileExists(atPath: home.path))
-        for epoch in [Epoch(52_000), Epoch(51_000)] { try at(50_000).remember(epoch) }
-        #expect(at(50_001).latest == Epoch(52_000) && at(52_999).latest == Epoch(52_000))
-        #expect(at(53_000).latest == .zero && home.names.isEmpty)
-    }
-}

@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryRecords
 import EnsemblePlan
+import EnsembleRecovery
 import Ensembles
 import Formats
 import Messages
@@ -10,7 +11,7 @@ import ServerProbes
 import Specs
 import SystemCalls
 
-/// The verb `aviary recover --lost ID,ID… [--plan]`.
+/// The subcommand `aviary recover --lost ID,ID… [--plan]`.
 struct RecoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
@@ -86,132 +87,49 @@ struct RecoverCommand: ParsableCommand {
     }
 
     func run() throws {
-        try Program.run {
-            if data.isEmpty { try recoverEnsemble() } else { try recoverFiles() }
-        }
+        var request = RecoveryRequest(in: ensemble.place.home)
+        (request.lost, request.isLossAccepted) = (lostServers ?? [], acceptLoss)
+        (request.copies, request.data, request.into) = (also, data, into)
+        if let text = seen.above, let epoch = seen.epoch { request.above = (text, epoch) }
+        try Program.run { try data.isEmpty ? recoverEnsemble(request) : recoverFiles(request) }
     }
 
-    /// Returns the words that name lost servers, after a space; nothing if there are none.
-    static func option(lost: Set<ServerID>) -> String {
-        let ids = lost.sorted().map(\.description)
-        return ids.isEmpty ? "" : " --lost \(ids.joined(separator: ","))"
-    }
-
-    /// The words of this command, without those that the messages add.
-    private var command: String {
-        var words = ["aviary recover"]
-        for (option, paths) in [("--data", data), ("--into", into), ("--also", also)] {
-            words += paths.map { "\(option) \(ShellWord.quoted($0))" }
-        }
-        if let zxid = seen.above { words.append("--above \(zxid)") }
-        return words.joined(separator: " ")
-    }
-
-    // MARK: Ensembles of the launcher
-
-    private func recoverEnsemble() throws {
+    private func recoverEnsemble(_ request: RecoveryRequest) throws {
         var found = try ensemble.find()
         let name = found.folder.name
-        let request = ManagedRecovery.Request(
-            lost: lostServers ?? [], copies: also, isLossAccepted: acceptLoss, command: command,
-            home: ensemble.place.home)
+        let subject = [JSONValue.Field("ensemble", .string(name))]
         if isOnlyPlanned {
-            // After an interruption, the look moves files.
-            let report: DataLossText =
-                try found.folder.nextIdentity == nil && !found.folder.hasOpenRestore
-                ? ManagedRecovery(found, request).look().text
-                : found.exclusively(for: "recover") {
-                    let recovery = ManagedRecovery($0, request)
-                    return try recovery.settled ?? recovery.look().text
-                }
-            return show(report, name)
+            let report = try found.planRecovery(request, .terminal)
+            return output.show(.object(subject + report.fields), report.text)
         }
+        let begun = MonotonicClock.seconds()
         var report: DataLossText?
+        let status: EnsembleStatus
         do {
-            try recover(&found, request) { text in
+            status = try found.recover(request, .terminal, timeout: timeout) { text in
                 report = text
                 // The old data is replaced next, so the user must know this whatever happens.
                 if output.json { Program.note(text.text) } else { Program.showAndGoOn(text.text) }
             }
         } catch {
-            if output.json, let report { show(report, name) }
+            if output.json, let report { output.show(.object(subject + report.fields), "") }
             throw error
         }
-    }
-
-    private func recover(
-        _ found: inout ManagedEnsemble, _ request: ManagedRecovery.Request,
-        show: (DataLossText) -> Void
-    ) throws {
-        let name = found.folder.name
-        let begun = MonotonicClock.seconds()
-        var report: DataLossText?
-        // Another terminal may just have recovered the ensemble.
-        let (next, _) = try found.exclusively(for: "recover") { found in
-            try ManagedRecovery(found, request).run {
-                report = $0
-                show($0)
-            }
-        }
-        let (isReady, status) = next.wait(seconds: timeout) { $0.isReady }
-        let seconds = MonotonicClock.seconds() - begun
-        noteLost(found, next)
-        guard isReady else {
-            throw LauncherError(
-                .unreachable,
-                "\(name) has its new data, but is not ready after \(Int(timeout)) s: "
-                    + "\(status.missing ?? "a server is late"). Its servers still run: 'aviary "
-                    + "wait' waits longer, 'aviary logs' shows why")
-        }
+        let milliseconds = Int((MonotonicClock.seconds() - begun) * 1000)
         let addresses = status.servers.map(\.clientAddress).joined(separator: ",")
         output.show(
-            .object([JSONValue.Field("ensemble", .string(name))]).adding(report?.fields ?? [])
+            .object(subject).adding(report?.fields ?? [])
                 .adding([
-                    JSONValue.Field("milliseconds", .integer(Int(seconds * 1000))),
+                    JSONValue.Field("milliseconds", .integer(milliseconds)),
                     JSONValue.Field("connect", .string(addresses)),
-                ]),
-            "\(name) serves again after \(Int(seconds * 1000)) ms; clients connect to \(addresses)")
+                ]), "\(name) serves again after \(milliseconds) ms; clients connect to \(addresses)")
     }
 
-    private func show(_ report: DataLossText, _ name: String?) {
-        let subject = name.map { [JSONValue.Field("ensemble", .string($0))] } ?? []
-        output.show(.object(subject + report.fields), report.text)
-    }
-
-    /// Says what must not happen to the lost servers, and where new ones are missing.
-    private func noteLost(_ former: ManagedEnsemble, _ next: ManagedEnsemble) {
-        let ids = (lostServers ?? []).sorted().map(\.description)
-        guard !ids.isEmpty else { return }
-        Program.note(
-            "Never start \(ids.count == 1 ? "server" : "servers") \(ids.joined(separator: " and ")) "
-                + "with the old data again. They cannot join this ensemble, but a majority of them "
-                + "would serve that data to clients")
-        let missing = former.spec.servers.count - next.spec.servers.count
-        guard missing > 0 else { return }
-        Program.note(
-            "\(missing.counted("server")) fewer than before: the hosts of the others do not answer. "
-                + "When one is back, first remove its service: systemctl disable --now "
-                + "aviary-\(next.folder.name)-ID. To have as many servers as before, write new ones "
-                + "into the spec: aviary spec > SPEC, then aviary apply SPEC")
-    }
-
-    // MARK: Servers that something else starts
-
-    private func recoverFiles() throws {
-        var servers = try NamedServers(data)
-        for path in also { try servers.add(copy: path) }
-        let lost = lostServers ?? []
-        let recovery = try ExternalRecovery(servers, without: lost, command: command)
-        let report = DataLossText(recovery.report, servers.disks)
-        recovery.advise(seen, ensemble.place.home)
-        if isOnlyPlanned { return show(report, nil) }
+    private func recoverFiles(_ request: RecoveryRequest) throws {
+        let recovery = try ExternalRecovery(request, .terminal)
+        let report = recovery.text
+        if isOnlyPlanned { return output.show(.object(report.fields), report.text) }
         output.showAndGoOn(.object(report.fields), report.text)
-        guard recovery.report.isComplete || acceptLoss else {
-            throw LauncherError(
-                "nothing was written. To continue without these writes: \(command)"
-                    + RecoverCommand.option(lost: lost) + " --accept-loss")
-        }
-        try recovery.write(into: into, above: seen, ensemble.place.home)
-        Program.note(recovery.nextSteps(into, without: lost))
+        try recovery.write()
     }
 }

@@ -3,6 +3,7 @@ import AviaryClient
 import AviaryRecords
 import DataHistory
 import EnsemblePlan
+import EnsembleRecovery
 import Ensembles
 import Formats
 import Messages
@@ -11,7 +12,7 @@ import Specs
 import Storage
 import TreeFiles
 
-/// The verb `aviary restore [DATA] [--to MOMENT] [--into DIR]… [--path ZNODE] [--plan]`.
+/// The subcommand `aviary restore [DATA] [--to MOMENT] [--into DIR]… [--path ZNODE] [--plan]`.
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
@@ -78,204 +79,52 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        if let path { return try await restore(Path(path)) }
+        var restore = EnsembleRestore(in: ensemble.place.home, .terminal) { try ensemble.find() }
+        (restore.data, restore.moment) = (data, to)
+        (restore.isOnlyPlanned, restore.allowsOtherEnsemble) = (isOnlyPlanned, otherEnsemble)
+        if let path { return try await restoreSubtree(Path(path), restore) }
         try Program.run {
-            if into.isEmpty { settle() }
-            let source = try find()
-            var restoration = source.restoration
-            // All servers need the same history, to the last byte.
-            let now = Int64(MachineProbe.time * 1000)
-            let restored = RestoredEpochs(in: ensemble.place.home, at: now)
-            restoration.latestEpoch = max(restoration.latestEpoch, seen.epoch)
-            restoration.epochOfOthers = restored.latest
-            // From here on, nothing may end this early, also not a reader that has seen enough.
-            if into.isEmpty, let found = try? ensemble.find() {
-                if !isOnlyPlanned { try found.folder.requireRecovered() }
-                Program.showAndGoOn(source.heading(target: found.folder.title))
-                let isForeign = source.isForeign(to: found.folder)
-                // The zxids of two ensembles have nothing to do with each other.
-                let later = isForeign ? nil : later(than: restoration, in: found)
-                Program.showAndGoOn(account(of: restoration, later))
-                if isForeign || source.ensemble == nil, found.mayHaveZnodes {
-                    Program.showAndGoOn("All present data of \(found.folder.name) is replaced.")
-                    try requireConsent(source, found.folder)
-                }
-            } else {
-                Program.showAndGoOn(account(of: restoration, nil))
-            }
-            if !into.isEmpty {
-                seen.advise(
-                    for: restoration.epoch(at: now), restored,
-                    if: "Apache ZooKeeper is to run an ensemble that was restored before")
-            }
-            if isOnlyPlanned { return }
-            guard into.isEmpty else {
-                restored.rememberIfPossible(restoration.nextEpoch(at: now))
-                for path in into {
-                    let directories = DataDirectories(data: Program.absolute(path))
-                    try restoration.write(to: directories, in: POSIXFileSystem(), at: now)
-                    Program.showAndGoOn("restored into \(path)")
-                }
-                return
-            }
-            try restoreEnsemble(restoration)
+            try into.isEmpty ? restore.replaceData() : restore.write(into: into, above: seen.epoch)
         }
-    }
-
-    /// Completes a restore that was interrupted: it may have moved the data that this one reads.
-    private func settle() {
-        guard var found = try? ensemble.find(), found.folder.hasOpenRestore else { return }
-        guard !isOnlyPlanned else {
-            let name = found.folder.name
-            return Program.note("a restore of \(name) was interrupted; the next start completes it")
-        }
-        found.folder.noteOpenRestore()
-        do { try found.exclusively(for: "restore") { try $0.completeRestore() } } catch {
-            Program.note(LauncherError(describing: error))
-        }
-    }
-
-    /// Finds the way to the moment.
-    private func find() throws -> RestoreSource {
-        do {
-            let source: RestoreSource
-            if let data {
-                source = try RestoreSource(data, to: to)
-            } else {
-                source = try RestoreSource(bestOf: ensemble.find(), to: to ?? .time(.max))
-            }
-            source.tell(about: to)
-            return source
-        } catch let error as StorageError {
-            // Such an error has nothing to do with the rights of the user.
-            guard error.code == .notFound else { throw error }
-            throw LauncherError("\(error.path) \(error.message)")
-        }
-    }
-
-    /// Refuses the data of another ensemble for one that has data, unless the user has allowed it.
-    private func requireConsent(_ source: RestoreSource, _ folder: EnsembleFolder) throws {
-        guard source.isForeign(to: folder), !otherEnsemble else { return }
-        let text =
-            "\(source.name) belongs to another ensemble, \(source.ensemble ?? ""), and "
-            + "\(folder.name) has data of its own. Choose the right ensemble with --ensemble NAME. "
-            + "To replace the data of \(folder.name) nevertheless, add --other-ensemble"
-        guard isOnlyPlanned else { throw LauncherError(text) }
-        Program.note(text)
-    }
-
-    /// Returns what the servers of the ensemble have, and the files of the history do not.
-    private func later(than restoration: Restoration, in found: ManagedEnsemble) -> LaterWrites {
-        var writes = LaterWrites()
-        for files in found.servers where files.site.problem == nil {
-            // Damage is no reason to hide what can be read.
-            try? writes.read(files.dataPlace(), after: restoration.end)
-        }
-        return writes
-    }
-
-    private func account(of restoration: Restoration, _ later: LaterWrites?) -> String {
-        let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
-        var lines = ["The last transaction is \(restoration.target)\(time)."]
-        if let part = part(of: restoration) { lines.append(part) }
-        let lost = restoration.leftOutCount + (later?.count ?? 0)
-        if lost > 0 {
-            let end = max(restoration.end, later?.last ?? .zero)
-            let known = Set(restoration.changed)
-            let changed =
-                restoration.changed + (later?.changed ?? []).filter { !known.contains($0) }
-            lines.append(
-                "\(lost.counted("later transaction")), up to \(end), will be lost. "
-                    + (changed.isEmpty ? "They change no znode." : "They concern:"))
-            lines += changed.prefix(20).map { "  " + HistoryText.line($0.bytes) }
-            if changed.count > 20 { lines.append("  and more: aviary log --data …") }
-        }
-        return lines.joined(separator: "\n")
-    }
-
-    /// Returns what the user must know of a history that is not exactly that of a moment.
-    private func part(of restoration: Restoration) -> String? {
-        restoration.partlyThrough.map { end in
-            "A part of the later ones, up to \(end), stays: the snapshot has them, and the log is "
-                + "damaged or missing. Of a write to several znodes, some may be missing."
-        }
-    }
-
-    /// Gives all servers of a stopped ensemble the restored data.
-    private func restoreEnsemble(_ restoration: Restoration) throws {
-        var found = try ensemble.find()
-        let name = found.folder.name
-        let now = Int64(MachineProbe.time * 1000)
-        var former = "before-restore-\(now / 1000)"
-        // No other command starts a server meanwhile.
-        try found.exclusively(for: "restore") { found in
-            try found.folder.requireRecovered()
-            guard found.isStopped else {
-                throw LauncherError(
-                    .failed,
-                    "\(name) runs. Stop it first: aviary down --ensemble \(name). Or restore into new "
-                        + "directories: --into DIR")
-            }
-            former = found.freeName(former)
-            // Clients may have seen later epochs than those in a backup.
-            let epochs = found.servers.compactMap(\.currentEpoch).compactMap { Int32(exactly: $0) }
-            var restoration = restoration
-            restoration.latestEpoch = max(restoration.latestEpoch, Epoch(epochs.max() ?? 0))
-            restoration.reachesAllServers = true
-            RestoredEpochs(in: ensemble.place.home, at: now)
-                .rememberIfPossible(restoration.nextEpoch(at: now))
-            try found.restore(keepingFormerAs: former) { directories, fileSystem in
-                try restoration.write(to: directories, in: fileSystem, at: now)
-            }
-        }
-        for files in found.servers {
-            Program.show("restored server \(files.server.id); its former data is in \(former)")
-        }
-        Program.show("Start the ensemble: aviary up --ensemble \(name)")
     }
 }
 
-extension ManagedEnsemble {
-    /// Returns the name, with a number after it if the directory of a server has it already.
-    fileprivate func freeName(_ name: String) -> String {
-        let taken = servers.flatMap { (try? $0.fileSystem.list($0.dataDirectory)) ?? [] }
-        var (free, number) = (name, 2)
-        while taken.contains(free) { (free, number) = ("\(name)-\(number)", number + 1) }
-        return free
+extension RecoveryOutput {
+    /// Prints on the terminal. A reader that has seen enough does not end the program early.
+    static var terminal: RecoveryOutput {
+        RecoveryOutput(
+            show: { Program.showAndGoOn(Program.text($0)) }, note: { Program.note($0) },
+            reading: { ShownReading($0) })
     }
 }
 
 extension EnsembleFolder {
-    /// The ensemble with its identity, which tells two of one name apart.
-    fileprivate var title: String { "ensemble \(identity ?? name)" }
-
     /// Says that a restore was interrupted, before something completes it.
     func noteOpenRestore() {
-        guard hasOpenRestore else { return }
-        Program.note("a restore of \(name) was interrupted; it is completed now")
+        if let openRestoreNote { Program.note(openRestoreNote) }
     }
 }
 
 // One znode of a running ensemble, and all below it.
 extension RestoreCommand {
-    fileprivate func restore(_ top: Path) async throws {
+    fileprivate func restoreSubtree(_ top: Path, _ restore: EnsembleRestore) async throws {
         try await client.perform { session, chroot in
             guard chroot.absolute("/") == "/" else {
                 throw LauncherError(
                     .misused,
                     "leave out the path after --server: --path is the whole path")
             }
-            let source = try find()
+            let source = try restore.findSource()
             let restoration = source.restoration
             let folder = client.ownFolder
             Program.note(source.heading(target: folder?.title ?? client.server ?? "localhost:2181"))
             if let folder, source.isForeign(to: folder),
                 try await session.getChildren(.root).children.contains(where: { $0 != "zookeeper" })
             {
-                try requireConsent(source, folder)
+                try restore.requireConsent(source, folder)
             }
             let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
-            if let part = part(of: restoration) { Program.note(part) }
+            if let part = source.partialWarning { Program.note(part) }
             let past = try restoration.znodes(below: top) {
                 ReadingLine.show("collecting", detail: ", \($0) znodes so far")
             }

@@ -2,7 +2,7 @@
 // what it has prepared: see `settleHistory`.
 
 internal import AviaryRecords
-import Messages
+package import Messages
 internal import ServerHosts
 internal import Specs
 package import Storage
@@ -26,6 +26,11 @@ extension EnsembleFolder {
 
     /// Whether a restore was interrupted after it had begun to replace the data of the servers.
     package var hasOpenRestore: Bool { (try? POSIXFileSystem().exists(restorePath)) ?? true }
+
+    /// What to tell the user before a command completes an interrupted restore; nil if there is none.
+    package var openRestoreNote: Message? {
+        hasOpenRestore ? "a restore of \(name) was interrupted; it is completed now" : nil
+    }
 }
 
 extension ManagedEnsemble {

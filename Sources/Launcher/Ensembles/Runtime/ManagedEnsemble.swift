@@ -21,7 +21,7 @@ package struct ManagedEnsemble {
     package let folder: EnsembleFolder
     /// The spec of the ensemble.
     package var spec: EnsembleSpec
-    let binary: String
+    package let binary: String
     /// The result for edits in the spec, if the ensemble already existed.
     package private(set) var resumption: Resumption?
     /// What stands between the servers; nil if they reach each other directly.

@@ -5,10 +5,11 @@ import Messages
 import Salvage
 import ServerProbes
 import Storage
+import SystemCalls
 
 /// Servers that something else starts, by their zoo.cfg files or data directories.
 struct NamedServers {
-    private(set) var disks = DisksLeft()
+    private(set) var disks: DisksLeft
     /// The members in the zoo.cfg files.
     private(set) var inForce: [Membership] = []
     /// The identity of the ensemble (`aviary.ensemble`); nil if it has none.
@@ -16,13 +17,14 @@ struct NamedServers {
     /// The client ports in the zoo.cfg files.
     private var ports: [Int] = []
 
-    init(_ paths: [String]) throws {
+    init(_ paths: [String], _ output: RecoveryOutput) throws {
+        disks = DisksLeft(output)
         for path in paths { try add(path) }
     }
 
     private mutating func add(_ path: String) throws {
         let fileSystem = POSIXFileSystem()
-        let place = Program.absolute(path)
+        let place = Files.absolute(path)
         guard DataPlace.isConfiguration(path) else {
             return try add(DataDirectories(data: place), in: fileSystem, path)
         }
@@ -35,7 +37,7 @@ struct NamedServers {
         }
         var members = configuration.membership
         if let dynamic = configuration.dynamicConfigFile,
-            let lines = try NamedServers.text(of: Program.absolute(dynamic), in: fileSystem)
+            let lines = try NamedServers.text(of: Files.absolute(dynamic), in: fileSystem)
         {
             do { members = try DynamicFile.parse(lines, file: dynamic) } catch {
                 throw LauncherError(.wrong, "\(error)")

@@ -1,31 +1,32 @@
 import AviaryRecords
 import Backups
-import DataHistory
-import Ensembles
+package import DataHistory
+package import Ensembles
+import Formats
 import Messages
 import ServerHosts
 import Specs
 import Storage
 
 /// The files from which `aviary restore` reads, and their way to a moment.
-struct RestoreSource {
+package struct RestoreSource {
     /// The path, or the server, as the user knows it.
     let name: String
     /// The identity of the ensemble that has written the files; nil if they do not name it.
     let ensemble: String?
-    private(set) var restoration: Restoration
-    private var notes: [String] = []
+    package private(set) var restoration: Restoration
+    private var notes: [Message] = []
 
     /// Reads a backup, a data directory, a configuration, or one file.
-    init(_ path: String, to moment: Moment?) throws {
-        let backup = try BackupFolder(path, in: ShownReading(POSIXFileSystem()))
+    init(_ path: String, to moment: Moment?, _ output: RecoveryOutput) throws {
+        let backup = try BackupFolder(path, in: output.reading(POSIXFileSystem()))
         guard !backup.parts.isEmpty else {
-            let place = try DataPlace.findSome(path, in: ShownReading(POSIXFileSystem()))
+            let place = try DataPlace.findSome(path, in: output.reading(POSIXFileSystem()))
             // Errors below can have this cause, so the note comes first.
             if place.logs.isEmpty {
-                Program.note(
+                output.note(
                     "there is no log in \(place.name), only snapshots. If the server has a "
-                        + "dataLogDir, name its zoo.cfg")
+                        ++ "dataLogDir, name its zoo.cfg")
             }
             try self.init(place, named: path, of: place.ensemble, to: moment)
             return
@@ -51,84 +52,111 @@ struct RestoreSource {
     }
 
     /// Chooses, among the servers and backups of an ensemble, the files that come nearest to a moment.
-    init(bestOf found: ManagedEnsemble, to moment: Moment) throws {
+    init(bestOf found: ManagedEnsemble, to moment: Moment, _ output: RecoveryOutput) throws {
         var sources: [RestoreSource] = []
-        var problems: [String] = []
+        var problems: [Message] = []
         func attempt(_ name: String, _ read: () throws -> RestoreSource) {
             do {
                 let source = try read()
                 if !source.isForeign(to: found.folder) { sources.append(source) }
             } catch {
-                problems.append(
-                    "\n  \(name): \(LauncherError(forUser: error)?.description ?? "\(error)")")
+                problems.append("\n  \(name): \(LauncherError(describing: error))")
             }
         }
         for files in found.servers where files.site.problem == nil {
             let name = "server \(files.server.id)"
             attempt(name) {
-                let place = try files.dataPlace()
+                let place = try files.dataPlace(output)
                 return try RestoreSource(place, named: name, of: place.ensemble, to: moment)
             }
         }
         for path in found.folder.backups {
-            attempt("the backup") { try RestoreSource(path, to: moment) }
+            attempt("the backup") { try RestoreSource(path, to: moment, output) }
         }
         guard let best = sources.max(by: { $0.restoration.target < $1.restoration.target }) else {
             throw LauncherError(
-                "no files of \(found.folder.name) lead to that moment. Name others: aviary restore "
-                    + "FOLDER --to …" + problems.joined())
+                "no files of \(found.folder.name) lead to that moment. Name others: "
+                    ++ "\(run: .restore, "FOLDER", "--to", "…")" ++ problems.joined(separator: ""))
         }
         self = best
-        if !problems.isEmpty { notes.append("These files are left out:" + problems.joined()) }
+        if !problems.isEmpty { notes.append("These files are left out:" ++ problems.joined(separator: "")) }
     }
 
     /// Whether the files are known to be those of another ensemble.
-    func isForeign(to folder: EnsembleFolder) -> Bool {
+    package func isForeign(to folder: EnsembleFolder) -> Bool {
         guard let ensemble, let own = folder.identity else { return false }
         return ensemble != own && !folder.formerIdentities.contains(ensemble)
     }
 
     /// Returns the line that names both ensembles.
-    func heading(target: String) -> String {
+    package func heading(target: String) -> String {
         let owner = ensemble.map { "ensemble \($0)" } ?? "the files do not name their ensemble"
         return "From \(name) (\(owner)) to \(target)."
     }
 
+    /// What the user must know of a history that is not exactly that of a moment.
+    package var partialWarning: String? {
+        restoration.partlyThrough.map { end in
+            "A part of the later ones, up to \(end), stays: the snapshot has them, and the log is "
+                + "damaged or missing. Of a write to several znodes, some may be missing."
+        }
+    }
+
+    /// Returns what a restore keeps and what it loses; `later` are writes that these files lack.
+    func account(_ later: LaterWrites = LaterWrites()) -> Message {
+        let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
+        var lines: [Message] = ["The last transaction is \(restoration.target)\(time)."]
+        if let partialWarning { lines.append(Message(partialWarning)) }
+        let lost = restoration.leftOutCount + later.count
+        if lost > 0 {
+            let end = max(restoration.end, later.last)
+            let known = Set(restoration.changed)
+            let changed =
+                restoration.changed + later.changed.filter { !known.contains($0) }
+            lines.append(
+                "\(lost.counted("later transaction")), up to \(end), will be lost. "
+                    ++ (changed.isEmpty ? "They change no znode." : "They concern:"))
+            lines += changed.prefix(20).map { "  \(HistoryText.line($0.bytes))" }
+            if changed.count > 20 { lines.append("  and more: \(run: .log, "--data", "…")") }
+        }
+        return lines.joined(separator: "\n")
+    }
+
     /// Says what the user must know about the files.
-    func tell(about moment: Moment?) {
-        notes.forEach(Program.note)
+    func tell(about moment: Moment?, _ output: RecoveryOutput) {
+        notes.forEach(output.note)
         if case .zxid(let zxid)? = moment, zxid > restoration.end {
-            Program.note("\(name) has nothing from after \(restoration.end)")
+            output.note("\(name) has nothing from after \(restoration.end)")
         }
         if restoration.beginsEmpty {
-            Program.note(
+            output.note(
                 "there is no snapshot in \(name). The logs begin with the first transaction, so the "
-                    + "history begins with an empty tree")
+                    ++ "history begins with an empty tree")
         }
         let end = restoration.partlyThrough == nil ? ". This moment does not need it" : ""
         for error in restoration.damage {
             let damage = DamageSearch.located(error, in: POSIXFileSystem())
             let place = damage.offset.map { " at offset \($0)" } ?? ""
-            Program.note("\(damage.path) is damaged\(place): \(damage.message)\(end)")
+            output.note("\(damage.path) is damaged\(place): \(damage.message)\(end)")
         }
-        if let warning = restoration.clock.warning { Program.note(warning) }
+        if let warning = restoration.clock.warning { output.note(Message(warning)) }
     }
 }
 
 extension ServerFolder {
     /// Lists the logs and snapshots of the server.
-    func dataPlace() throws -> DataPlace {
+    func dataPlace(_ output: RecoveryOutput) throws -> DataPlace {
         try DataPlace(
             DataDirectories(data: dataDirectory, dataLog: server.dataLogDir),
-            in: ShownReading(fileSystem))
+            in: output.reading(fileSystem))
     }
 }
 
 extension ManagedEnsemble {
     /// Whether a server has znodes of clients, or files that cannot be read and may have some.
-    var mayHaveZnodes: Bool {
+    func mayHaveZnodes(_ output: RecoveryOutput) -> Bool {
         servers.contains { files in
-            guard files.site.problem == nil, let place = try? files.dataPlace() else { return true }
+            guard files.site.problem == nil, let place = try? files.dataPlace(output) else { return true }
             if place.logs.isEmpty, place.snapshots.isEmpty { return false }
             return (try? Restoration(place, to: nil).hasZnodes()) ?? true
         }

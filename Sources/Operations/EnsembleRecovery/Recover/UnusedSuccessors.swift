@@ -9,6 +9,7 @@ struct UnusedSuccessors {
     let folder: EnsembleFolder
     /// The end of the recovered history, after which the folders are named.
     let last: Zxid
+    let output: RecoveryOutput
 
     /// Notes the servers that `next` has and `present` has not, before they get any file.
     ///
@@ -44,7 +45,7 @@ struct UnusedSuccessors {
     /// A failure is only reported, and the recovery goes on.
     private func putAsideOnHost(_ files: ServerFolder) {
         do { try files.putAside(version: last.rawValue) } catch {
-            Program.note("\(files.path) on \(files.server.host) stays, but is not used: \(error)")
+            output.note("\(files.path) on \(files.server.host) stays, but is not used: \(error)")
         }
     }
 }

@@ -1,18 +1,18 @@
 import AviaryRecords
 import DataHistory
 import EnsemblePlan
-import Formats
+package import Formats
 import Salvage
 import Specs
 
 /// What a recovery keeps and what may be missing, for people and for programs.
-struct DataLossText: Equatable {
+package struct DataLossText: Equatable {
     private static let pathsShown = 20
 
     /// The text for people.
-    let text: String
+    package let text: String
     /// The same for programs.
-    let fields: [JSONValue.Field]
+    package let fields: [JSONValue.Field]
 
     init(text: String, fields: [JSONValue.Field]) {
         self.text = text

@@ -8,23 +8,13 @@ import ServerHosts
 import ServerProbes
 import Specs
 import Storage
+import SystemCalls
 
 /// Lets an ensemble of the launcher continue from the disks that are left.
 ///
 /// All its servers get the same history. In the place of each lost server starts a new one, if its
 /// host can be reached.
 struct ManagedRecovery {
-    /// What is to be done.
-    struct Request {
-        var lost: Set<ServerID>
-        /// Backups and copies of data directories.
-        var copies: [String]
-        var isLossAccepted: Bool
-        /// The words of this command, without those that name the lost servers.
-        var command: String
-        var home: EnsembleHome
-    }
-
     /// The report, with the disks that it is about.
     struct Finding {
         var disks: DisksLeft
@@ -36,26 +26,26 @@ struct ManagedRecovery {
     }
 
     let found: ManagedEnsemble
-    let request: Request
+    let request: RecoveryRequest
+    let output: RecoveryOutput
     /// What an interrupted attempt has noted.
     private let note: RecoveryNote?
     private var folder: EnsembleFolder { found.folder }
 
-    init(_ found: ManagedEnsemble, _ request: Request) {
-        self.found = found
-        self.request = request
+    init(_ found: ManagedEnsemble, _ request: RecoveryRequest, _ output: RecoveryOutput) {
+        (self.found, self.request, self.output) = (found, request, output)
         note = found.folder.recoveryNote.flatMap { RecoveryNote($0) }
     }
 
-    // MARK: Looking
+    // MARK: Observing
 
     /// Reads all disks, and decides.
     ///
     /// Servers may run meanwhile.
-    func look() throws -> Finding {
+    func observe() throws -> Finding {
         do { return try examine() } catch let refusal as LostMajority.Refusal {
-            throw RecoveryRefusal(problems: [:], command: request.command, isManaged: true)
-                .complaint(refusal)
+            throw RecoveryRefusal(problems: [:], request: request, isManaged: true)
+                .error(refusal)
         }
     }
 
@@ -64,9 +54,9 @@ struct ManagedRecovery {
         RemoteSite.connect(found.servers)
         do { try found.completeRestore() } catch {
             // The disks that are left still show the best history.
-            Program.note("an interrupted restore cannot be completed: \(error)")
+            output.note("an interrupted restore cannot be completed: \(error)")
         }
-        var disks = DisksLeft()
+        var disks = DisksLeft(output)
         var inForce: [Membership] = []
         let identities = [folder.identity, folder.nextIdentity].compactMap { $0 }
         for files in found.servers {
@@ -89,7 +79,7 @@ struct ManagedRecovery {
         // A copy from before an earlier recovery is still one of this ensemble.
         let known = identities + folder.formerIdentities
         for path in request.copies { try disks.add(copy: path, of: known) }
-        for path in folder.backups where !request.copies.map(Program.absolute).contains(path) {
+        for path in folder.backups where !request.copies.map(Files.absolute).contains(path) {
             disks.tryToAdd(backup: path, of: known)
         }
         if inForce.isEmpty { inForce = [try found.spec.membership()] }
@@ -100,9 +90,9 @@ struct ManagedRecovery {
         do throws(LostMajority.Refusal) {
             var report = try disaster.report(without: request.lost)
             if report.isRepeated, note == nil {
-                Program.note(
+                output.note(
                     "an earlier release has begun this recovery. What it has said of missing writes "
-                        + "still holds")
+                        ++ "still holds")
                 let best = disks.remains[report.source]
                 report = DataLossReport(
                     source: report.source, last: best.last, time: best.time, isComplete: false)
@@ -116,8 +106,8 @@ struct ManagedRecovery {
         } catch {
             if case .returned = error { throw error }
             throw RecoveryRefusal(
-                problems: disks.problems, command: request.command, isManaged: true
-            ).complaint(error)
+                problems: disks.problems, request: request, isManaged: true
+            ).error(error)
         }
     }
 
@@ -128,9 +118,9 @@ struct ManagedRecovery {
         for (remains, source) in zip(disks.remains, disks.sources)
         where !attempt.hasWritten(remains) && remains.last > report.last {
             report.isComplete = false
-            Program.note(
+            output.note(
                 "\(source.name) is back, and has writes up to \(remains.last) that the interrupted "
-                    + "recovery leaves out. They stay in its data directory, in before-recovery-N")
+                    ++ "recovery leaves out. They stay in its data directory, in before-recovery-N")
         }
     }
 
@@ -170,9 +160,7 @@ struct ManagedRecovery {
     ///
     /// Call it while no other command changes the ensemble. `show` is called with the report before
     /// anything is replaced.
-    ///
-    /// - Returns: The ensemble, and the servers that were started.
-    func run(show: (DataLossText) -> Void) throws -> (ManagedEnsemble, started: [Int]) {
+    func run(show: (DataLossText) -> Void) throws -> ManagedEnsemble {
         if let settled {
             show(settled)
             return try start(found.spec, after: note?.attempt.report.last ?? .zero)
@@ -184,15 +172,14 @@ struct ManagedRecovery {
         guard first.report.isComplete || request.isLossAccepted else {
             show(first.text)
             throw LauncherError(
-                "nothing was changed. To continue without these writes: \(request.command)"
-                    + RecoverCommand.option(lost: request.lost) + " --accept-loss")
+                "nothing was changed. To continue without these writes: \(request.acceptingLoss)" as Message)
         }
         let identity = folder.identity
         let running = found.servers.filter { ServerProcess($0).pid != nil }.map(\.server.id)
         try found.stop(running, restarting: true)
         do {
             // A majority may have come back, and written something.
-            let last = running.isEmpty ? first : try look()
+            let last = running.isEmpty ? first : try observe()
             guard last.report.last == first.report.last,
                 last.report.isComplete == first.report.isComplete
             else {
@@ -217,9 +204,9 @@ struct ManagedRecovery {
         for files in found.servers {
             let id = ServerID(Int64(files.server.id))
             guard files.site.problem == nil else {
-                Program.note(
+                output.note(
                     "the host of server \(id) does not answer. If the server does not start when the "
-                        + "host is back: aviary replace \(id)")
+                        ++ "host is back: \(run: .replace, id)")
                 continue
             }
             let hasNewHistory = replaced.contains(id)
@@ -228,38 +215,38 @@ struct ManagedRecovery {
                     to: folder.identity, hasNewHistory: hasNewHistory)
             } catch  where !hasNewHistory {
                 // One disk that is still lost must not stop a majority.
-                Program.note("server \(id): \(error). If it does not start: aviary replace \(id)")
+                output.note("server \(id): \(error). If it does not start: \(run: .replace, id)")
             }
         }
-        try UnusedSuccessors(folder: folder, last: note?.attempt.report.last ?? .zero)
+        try UnusedSuccessors(folder: folder, last: note?.attempt.report.last ?? .zero, output: output)
             .end(with: found.spec)
         try folder.forgetNextIdentity()
         return LauncherError(
             "servers that were lost are back, and a majority has every acknowledged write. The "
-                + "interrupted recovery was undone. Start the servers: aviary up --ensemble "
-                + folder.name)
+                ++ "interrupted recovery was undone. Start the servers: "
+                ++ "\(run: .up, "--ensemble", folder.name)")
     }
 
     private func replace(
         _ finding: Finding, _ text: DataLossText
-    ) throws -> (ManagedEnsemble, started: [Int]) {
+    ) throws -> ManagedEnsemble {
         let (report, source) = (finding.report, finding.disks.sources[finding.report.source])
         let best = finding.disks.remains[report.source]
         guard let snapshot = best.snapshot else {
             throw LauncherError("\(source.name) has no snapshot")
         }
-        let now = Int64(MachineProbe.time * 1000)
+        let now = WallClock.milliseconds()
         let restored = RestoredEpochs(in: request.home, at: now)
         let history = try Continuation(
             source.place, from: snapshot, to: best.last, after: finding.disks.latestEpoch,
             endedSessions: report.endsSessions ? best.sessions : [],
             at: now, reachesAllServers: true, epochOfOthers: restored.latest)
-        restored.rememberIfPossible(history.nextEpoch)
+        restored.rememberIfPossible(history.nextEpoch, output)
         // The steps of an interrupted change are for members that are gone.
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()
-        notes.forEach(Program.note)
-        try UnusedSuccessors(folder: folder, last: best.last).begin(spec, after: found.spec)
+        for note in notes { output.note("\(note)") }
+        try UnusedSuccessors(folder: folder, last: best.last, output: output).begin(spec, after: found.spec)
         let servers = ServerFolder.all(of: spec, in: folder.path)
         // Docker and systemd would start a crashed server again while it gets other data.
         found.dismantle()
@@ -279,15 +266,13 @@ struct ManagedRecovery {
 
     /// Returns what the next attempt has to know if this one is interrupted.
     private func noted(_ finding: Finding, _ text: DataLossText) -> RecoveryNote {
-        var options = RecoverCommand.option(lost: request.lost)
-        for path in request.copies {
-            options += " --also \(ShellWord.quoted(Program.absolute(path)))"
-        }
-        if request.isLossAccepted { options += " --accept-loss" }
+        var options = RecoveryRequest.option(lost: request.lost)
+        options += request.copies.flatMap { ["--also", ShellWord.quoted(Files.absolute($0))] }
+        if request.isLossAccepted { options.append("--accept-loss") }
         // The first attempt knows the epoch after which all new data begins.
         let first = note?.attempt ?? (finding.report.isRepeated ? .unknown : nil)
         return RecoveryNote(
-            lost: request.lost, options: String(options.dropFirst()),
+            lost: request.lost, options: options.joined(separator: " "),
             attempt: LostMajority.Attempt(
                 report: finding.report,
                 latestEpoch: first?.latestEpoch ?? finding.disks.latestEpoch),
@@ -297,19 +282,19 @@ struct ManagedRecovery {
     /// Ends the recovery after all servers have their data, and starts them.
     private func start(
         _ spec: EnsembleSpec, after last: Zxid
-    ) throws -> (ManagedEnsemble, started: [Int]) {
-        try UnusedSuccessors(folder: folder, last: last).end(with: spec)
+    ) throws -> ManagedEnsemble {
+        try UnusedSuccessors(folder: folder, last: last, output: output).end(with: spec)
         try folder.adoptNextIdentity()
         try folder.markBegun()
-        var next = try ManagedEnsemble(spec, in: folder, binary: Program.path)
+        var next = try ManagedEnsemble(spec, in: folder, binary: found.binary)
         do {
-            let started = try next.start()
-            return (next, started)
+            _ = try next.start()
+            return next
         } catch {
             throw LauncherError(
                 "all servers have their data again, but they do not start: "
-                    + "\(LauncherError(describing: error)). When that is "
-                    + "solved, do not recover again. Type: aviary up --ensemble \(folder.name)")
+                    ++ "\(LauncherError(describing: error)). When that is "
+                    ++ "solved, do not recover again. Type: \(run: .up, "--ensemble", folder.name)")
         }
     }
 
@@ -330,12 +315,12 @@ struct ManagedRecovery {
         }
         spec.servers.sort { $0.id < $1.id }
         if spec.servers.allSatisfy(\.isObserver) {
-            for place in spec.servers.indices { spec.servers[place].isObserver = false }
+            for index in spec.servers.indices { spec.servers[index].isObserver = false }
         }
         return (spec, notes)
     }
 
-    /// Puts the files of the lost servers aside, so that no verb starts them.
+    /// Puts the files of the lost servers aside, so that no command starts them.
     private func retireLost(at last: Zxid) throws {
         for server in found.spec.servers where isLost(server) {
             try folder.rememberFormer(server)

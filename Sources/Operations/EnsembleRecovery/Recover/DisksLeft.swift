@@ -19,6 +19,10 @@ struct DisksLeft {
     /// Why the data of some servers cannot be used.
     private(set) var problems: [ServerID: String] = [:]
 
+    private let output: RecoveryOutput
+
+    init(_ output: RecoveryOutput) { self.output = output }
+
     /// The latest epoch that any place knows of.
     var latestEpoch: Epoch { Remains.latestEpoch(of: remains) }
 
@@ -37,7 +41,7 @@ struct DisksLeft {
             if let other = owner?.ensemble, !ensembles.isEmpty, !ensembles.contains(other) {
                 return miss(server, because: "\(directories.data) belongs to \(other)")
             }
-            let place = try DataPlace(directories, in: ShownReading(fileSystem))
+            let place = try DataPlace(directories, in: output.reading(fileSystem))
             let epochs = EpochFiles(directories, in: fileSystem)
             guard try add(place, epochs, of: server, named: "server \(server)") else {
                 return miss(server, because: "there is no data in \(directories.data)")
@@ -49,7 +53,7 @@ struct DisksLeft {
     ///
     /// `ensembles`: the identities that it may have; any if there is none.
     mutating func add(copy path: String, of ensembles: [String] = []) throws {
-        let place = try DataPlace.find(path, in: ShownReading(POSIXFileSystem()))
+        let place = try DataPlace.find(path, in: output.reading(POSIXFileSystem()))
         let folder = place.snapshots.first?.directory ?? path
         let parent = folder.hasSuffix("/version-2") ? String(folder.dropLast(10)) : folder
         let owner = try DataIdentity.read(in: parent, of: place.fileSystem)
@@ -78,7 +82,7 @@ struct DisksLeft {
         var disks = self
         do { try disks.add(copy: path, of: ensembles) } catch {
             let reason = LauncherError(describing: error)
-            return Program.note("The backup in \(path) is left out: \(reason)")
+            return output.note("The backup in \(path) is left out: \(reason)")
         }
         self = disks
     }

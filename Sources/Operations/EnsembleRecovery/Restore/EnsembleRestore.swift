@@ -1,0 +1,160 @@
+package import AviaryRecords
+package import DataHistory
+package import Ensembles
+internal import Messages
+internal import ServerHosts
+internal import Specs
+internal import Storage
+internal import SystemCalls
+
+/// Brings back a past moment: chooses the files and the epoch, and says what is lost.
+///
+/// If the program is killed before `ManagedEnsemble.restore`, no data has changed.
+/// ManagedEnsemble+Restore.swift says what happens later.
+package struct EnsembleRestore {
+    /// The files that the user has named; nil for the ensemble's own files and backups.
+    package var data: String?
+    /// The moment; nil for the end.
+    package var moment: Moment?
+    package var isOnlyPlanned = false
+    /// Whether the data of another ensemble may replace data of this one.
+    package var allowsOtherEnsemble = false
+
+    private let home: EnsembleHome
+    private let output: RecoveryOutput
+    private let findEnsemble: () throws -> ManagedEnsemble
+
+    package init(
+        in home: EnsembleHome, _ output: RecoveryOutput,
+        findEnsemble: @escaping () throws -> ManagedEnsemble
+    ) {
+        (self.home, self.output, self.findEnsemble) = (home, output, findEnsemble)
+    }
+
+    /// Gives all servers of a stopped ensemble the restored data.
+    package func replaceData() throws {
+        completeInterrupted()
+        let source = try findSource()
+        var restoration = source.restoration
+        restoration.epochOfOthers = RestoredEpochs(in: home, at: WallClock.milliseconds()).latest
+        if let found = try? findEnsemble() {
+            try review(source, for: found)
+        } else {
+            output.show(source.account())
+        }
+        if isOnlyPlanned { return }
+        var found = try findEnsemble()
+        let name = found.folder.name
+        // All servers need the same history, to the last byte.
+        let now = WallClock.milliseconds()
+        // No other command starts a server meanwhile.
+        let former = try found.exclusively(for: "restore") { found in
+            try found.folder.requireRecovered()
+            guard found.isStopped else {
+                throw LauncherError(
+                    "\(name) runs. Stop it first: \(run: .down, "--ensemble", name). Or restore "
+                        ++ "into new directories: --into DIR")
+            }
+            let taken = found.servers.flatMap { (try? $0.fileSystem.list($0.dataDirectory)) ?? [] }
+            let former = HistorySwitch.freeName("before-restore-\(now / 1000)", among: taken)
+            // Clients may have seen later epochs than those in a backup.
+            let epochs = found.servers.compactMap(\.currentEpoch).compactMap { Int32(exactly: $0) }
+            restoration.latestEpoch = max(restoration.latestEpoch, Epoch(epochs.max() ?? 0))
+            restoration.reachesAllServers = true
+            RestoredEpochs(in: home, at: now)
+                .rememberIfPossible(restoration.nextEpoch(at: now), output)
+            try found.restore(keepingFormerAs: former) { directories, fileSystem in
+                try restoration.write(to: directories, in: fileSystem, at: now)
+            }
+            return former
+        }
+        for files in found.servers {
+            output.show("restored server \(files.server.id); its former data is in \(former)")
+        }
+        output.show("Start the ensemble: \(run: .up, "--ensemble", name)")
+    }
+
+    /// Writes the restored data into empty data directories, above an epoch that clients have seen.
+    package func write(into paths: [String], above seen: Epoch?) throws {
+        let source = try findSource()
+        var restoration = source.restoration
+        // All servers need the same history, to the last byte.
+        let now = WallClock.milliseconds()
+        let restored = RestoredEpochs(in: home, at: now)
+        restoration.latestEpoch = max(restoration.latestEpoch, seen ?? .zero)
+        restoration.epochOfOthers = restored.latest
+        output.show(source.account())
+        if seen == nil {
+            restored.advise(
+                for: restoration.epoch(at: now),
+                if: "Apache ZooKeeper is to run an ensemble that was restored before", output)
+        }
+        if isOnlyPlanned { return }
+        restored.rememberIfPossible(restoration.nextEpoch(at: now), output)
+        for path in paths {
+            let directories = DataDirectories(data: Files.absolute(path))
+            try restoration.write(to: directories, in: POSIXFileSystem(), at: now)
+            output.show("restored into \(path)")
+        }
+    }
+
+    /// Finds the files that lead to the moment.
+    package func findSource() throws -> RestoreSource {
+        do {
+            let source =
+                try data.map { try RestoreSource($0, to: moment, output) }
+                ?? RestoreSource(bestOf: findEnsemble(), to: moment ?? .time(.max), output)
+            source.tell(about: moment, output)
+            return source
+        } catch let error as StorageError where error.code == .notFound {
+            // Such an error has nothing to do with the rights of the user.
+            throw LauncherError("\(error.path) \(error.message)")
+        }
+    }
+
+    /// Refuses the data of another ensemble for one that has data, unless the user has allowed it.
+    package func requireConsent(_ source: RestoreSource, _ folder: EnsembleFolder) throws {
+        guard source.isForeign(to: folder), !allowsOtherEnsemble else { return }
+        let text =
+            "\(source.name) belongs to another ensemble, \(source.ensemble ?? ""), and "
+            + "\(folder.name) has data of its own. Choose the right ensemble with --ensemble NAME. "
+            + "To replace the data of \(folder.name) nevertheless, add --other-ensemble"
+        guard isOnlyPlanned else { throw LauncherError(text) }
+        output.note(Message(text))
+    }
+
+    /// Completes a restore that was interrupted: it may have moved the data that this one reads.
+    private func completeInterrupted() {
+        guard var found = try? findEnsemble(), let note = found.folder.openRestoreNote else { return }
+        guard !isOnlyPlanned else {
+            let name = found.folder.name
+            return output.note("a restore of \(name) was interrupted; the next start completes it")
+        }
+        output.note(note)
+        do { try found.exclusively(for: "restore") { try $0.completeRestore() } } catch {
+            output.note(LauncherError(describing: error).message)
+        }
+    }
+
+    /// Says what the ensemble would lose, and refuses what the user has not allowed.
+    private func review(_ source: RestoreSource, for found: ManagedEnsemble) throws {
+        if !isOnlyPlanned { try found.folder.requireRecovered() }
+        output.show(Message(source.heading(target: found.folder.title)))
+        let isForeign = source.isForeign(to: found.folder)
+        var later = LaterWrites()
+        // The zxids of two ensembles have nothing to do with each other.
+        for files in found.servers where !isForeign && files.site.problem == nil {
+            // Damage is no reason to hide what can be read.
+            try? later.read(files.dataPlace(output), after: source.restoration.end)
+        }
+        output.show(source.account(later))
+        guard isForeign || source.ensemble == nil, found.mayHaveZnodes(output) else { return }
+        output.show("All present data of \(found.folder.name) is replaced.")
+        try requireConsent(source, found.folder)
+    }
+}
+
+extension EnsembleFolder {
+    /// The ensemble with its identity, which tells two of one name apart.
+    package var title: String { "ensemble \(identity ?? name)" }
+}
