@@ -293,10 +293,10 @@ let package = Package(
             [
                 "ArgumentParser", "AviaryClient", "AviaryRecipes", "AviaryRecords", "Backups",
                 "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory", "EnsembleDoctor",
-                "EnsemblePlan", "Ensembles", "Faults", "Formats", "GuardedCommands",
-                "InteractiveShell", "Manifests", "Messages", "Runtimes", "Salvage", "ServerCore",
-                "ServerDriver", "ServerHosts", "ServerProbes", "SpecImport", "Specs", "Storage",
-                "SystemCalls", "Takeover", "TreeFiles",
+                "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults", "Formats",
+                "GuardedCommands", "InteractiveShell", "Manifests", "Messages", "Runtimes",
+                "Salvage", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
+                "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover", "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
         .target(
@@ -329,7 +329,7 @@ let package = Package(
 
         // Rules for the sources themselves, such as the order of these targets
         .testTarget(name: "TidyTests", exclude: ["Interface.txt"]),
-        tests("Base/FormatsTests", ["EnsemblePlan", "Formats"]),
+        tests("Base/FormatsTests", ["Formats"]),
         tests("Base/JuteTests", ["AviaryJute"]),
         tests("Base/RecordsTests", ["AviaryJute", "AviaryRecords"]),
         tests("Base/YAMLTests", ["YAML"]),
@@ -373,10 +373,9 @@ let package = Package(
         tests(
             "Server/ServerDriverTests",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL",
-                "ServerCore", "ServerDriver", "ServerProbes", "Simulation", "Storage",
-                "SystemCalls",
+                "AviaryJute", "AviaryRecords", "Configuration", "Formats", "NIOConcurrencyHelpers",
+                "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL", "ServerCore",
+                "ServerDriver", "ServerProbes", "Simulation", "Storage", "SystemCalls",
             ]),
         tests("Server/StorageTests", ["AviaryJute", "AviaryRecords", "Simulation", "Storage"]),
         tests("Server/TreeTests", ["AviaryJute", "AviaryRecords", "Tree"]),
@@ -397,9 +396,10 @@ let package = Package(
             "Operations/OperationsTests",
             [
                 "ArgumentParser", "AviaryJute", "AviaryRecords", "Commands", "Configuration",
-                "ConsoleAccess", "ContainerImage", "EnsembleDoctor", "EnsemblePlan", "Ensembles",
-                "Faults", "Formats", "GuardedCommands", "Manifests", "Messages", "ServerHosts",
-                "ServerProbes", "SpecImport", "Specs", "Storage", "Takeover", "TreeFiles",
+                "ConsoleAccess", "ContainerImage", "EnsembleDoctor", "EnsemblePlan",
+                "EnsembleRecovery", "Ensembles", "Faults", "Formats", "GuardedCommands",
+                "Manifests", "Messages", "ServerHosts", "ServerProbes", "SpecImport", "Specs",
+                "Storage", "Takeover", "TreeFiles",
             ]),
         tests(
             "CommandLine/CommandsTests",

@@ -1,6 +1,6 @@
 package import AviaryRecords
 internal import DataHistory
-import Messages
+package import Messages
 package import ServerHosts
 internal import ServerProbes
 internal import Specs
@@ -25,7 +25,7 @@ package final class Backup {
     /// The pauses before the observer starts again after a failure, in seconds.
     private static let pauses = 1.0...60.0
     /// How long a snapshot may take before the backup asks for it again, in seconds.
-    private static let snapshotPatience = 60.0
+    private static let snapshotTimeout = 60.0
     /// The pause between two looks at the servers' records of their clients, in seconds.
     private static let copyPause = 3.0
     /// The free space below which no file waits for a late command, in bytes.
@@ -33,7 +33,7 @@ package final class Backup {
 
     private let files: BackupFiles
     private let settings: Settings
-    private let say: @Sendable (String) -> Void
+    private let say: @Sendable (Message) -> Void
     private let find: () async throws -> ObservedEnsemble
     private let fileSystem = POSIXFileSystem()
 
@@ -58,13 +58,13 @@ package final class Backup {
     private var nextCopy = 0.0
     private var since: Int64?
     private var keepClock: KeepClock
-    private var snapshotAskedAt = -Backup.snapshotPatience
+    private var snapshotAskedAt = -Backup.snapshotTimeout
 
     /// Begins the backup of the ensemble that `find` describes.
     ///
     /// `say` gets what the user should know.
     package init(
-        to files: BackupFiles, _ settings: Settings, say: @escaping @Sendable (String) -> Void,
+        to files: BackupFiles, _ settings: Settings, say: @escaping @Sendable (Message) -> Void,
         find: @escaping () async throws -> ObservedEnsemble
     ) async throws {
         self.files = files
@@ -83,7 +83,7 @@ package final class Backup {
         auditor = Auditor(of: files.path)
         observer = ensemble.observer(of: files)
         if let command = settings.command {
-            stream = StreamRun(command, of: files.path, say: say)
+            stream = StreamRun(command, of: files.path) { say(Message($0)) }
         }
     }
 
@@ -110,7 +110,7 @@ package final class Backup {
     /// Goes on after an error of the disk, which is often full for some time.
     private func failed(_ error: StorageError) {
         let text = String(describing: error)
-        if problem != text { say(text) }
+        if problem != text { say(Message(text)) }
         problem = text
         if observer.ending != nil, restartAt == nil { delay(MonotonicClock.seconds()) }
     }
@@ -121,7 +121,7 @@ package final class Backup {
             let part = try files.part
             say(
                 "the ensemble's history does not continue the backup. What came before stays, and "
-                    + "\(part) begins")
+                    ++ "\(part) begins")
             hasBegun = false
             watch.replaced(at: Int64(now * 1000))
         }
@@ -132,7 +132,7 @@ package final class Backup {
         }
         for warning in observer.takeWarnings() { watch.warned(warning) }
         let condition = restartAt == nil ? observer.look() : .init()
-        let wall = Int64(MachineProbe.time * 1000)
+        let wall = WallClock.milliseconds()
         // The user knows already why an observer that rests is not in step.
         let isResting = restartAt != nil
         for action in watch.looked(condition, now: Int64(now * 1000), wall: wall) where !isResting {
@@ -153,7 +153,7 @@ package final class Backup {
 
     private func perform(_ action: ObserverWatch.Action) async throws {
         switch action {
-        case .say(let text): say(text)
+        case .say(let text): say(Message(text))
         case .findMembers:
             // Without an answer the former members are still the best guess.
             guard let found = try? await find(), found != ensemble else { return }
@@ -188,12 +188,13 @@ package final class Backup {
     /// Returns whether the observer can start again at once after a failure.
     private func repaired(after ending: ObserverEnding, _ now: Double) throws -> Bool {
         // What a server advises after a semicolon is for its operator.
-        let reason =
+        let cause =
             ending.reason?.split(separator: "; ").first.map(String.init)
             ?? "it ended with exit code \(ending.code)"
+        let reason = Message(cause) ++ ending.advice
         // A wrong setting does not become right.
         guard hasBegun || watch.complete != nil || ![2, 3].contains(ending.code) else {
-            throw LauncherError("the observer cannot start: \(reason)")
+            throw LauncherError("the observer cannot start: " ++ reason)
         }
         if let damage = try damage() {
             name(damage)
@@ -204,7 +205,7 @@ package final class Backup {
             return true
         }
         say("the observer has ended: \(reason). It starts again in \(Int(pause)) s")
-        problem = reason
+        problem = reason.plainText
         delay(now)
         return false
     }
@@ -285,7 +286,7 @@ package final class Backup {
     }
 
     private func askForSnapshot(_ part: KeepRule.Part, _ now: Double, _ wall: Int64) throws {
-        guard now - snapshotAskedAt > Backup.snapshotPatience else { return }
+        guard now - snapshotAskedAt > Backup.snapshotTimeout else { return }
         guard let newest = part.snapshots.last else {
             // The only one was damaged.
             (snapshotAskedAt, need) = (now, SnapshotNeed(keep: settings.keep))
@@ -323,7 +324,7 @@ package final class Backup {
                 try setAside(damage.file)
                 guard isPresent else { return }
                 need.request()
-                snapshotAskedAt = -Backup.snapshotPatience
+                snapshotAskedAt = -Backup.snapshotTimeout
                 say("a new snapshot begins")
                 // The command may have got the damaged one.
                 stream?.restart(because: "the command has got a damaged snapshot", isLost: false)
@@ -358,7 +359,7 @@ package final class Backup {
     }
 
     private func writeStatus(isOver: Bool = false) {
-        let wall = Int64(MachineProbe.time * 1000)
+        let wall = WallClock.milliseconds()
         var status = BackupStatus(
             ensemble: ensemble.name, written: wall, zxid: last.description)
         // While the ensemble does not answer, the end is that of the earlier run.

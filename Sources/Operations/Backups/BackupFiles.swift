@@ -42,8 +42,9 @@ package struct BackupFiles: Sendable {
             }
             guard error.code == .refused else { throw error }
             throw LauncherError(
-                "another backup writes into \(path). To see how far it is: aviary backup --status "
-                    + "\(ShellWord.quoted(path)). Or choose another folder")
+                "another backup writes into \(path). To see how far it is: "
+                    ++ "\(run: .backup, "--status", ShellWord.quoted(path)). Or choose another folder"
+            )
         }
         try requireOwnNames()
         try fileSystem.makeDirectory(observer)

@@ -1,5 +1,5 @@
 internal import DataHistory
-package import EnsemblePlan
+import EnsemblePlan
 package import Formats
 internal import ServerHosts
 internal import ServerProbes
@@ -59,7 +59,7 @@ package struct BackupStatus: Equatable, Sendable {
     /// for ten seconds at most. A running backup writes one several times a second.
     package static func awaited(in folder: String) -> BackupStatus? {
         awaited(
-            read: { BackupStatus(of: folder) }, now: { Int64(MachineProbe.time * 1000) },
+            read: { BackupStatus(of: folder) }, now: { WallClock.milliseconds() },
             pause: { MonotonicClock.sleep(milliseconds: 50) })
     }
 

@@ -26,8 +26,8 @@ final class ContainedObserver: Observer {
     /// More warnings than this say nothing new.
     private static let warningsMax = 100
     /// How long the observer may take to end, in seconds.
-    private static let patience = 60.0
-    /// Exit codes of the engine's client, and of a program that does not know the verb.
+    private static let endTimeout = 60.0
+    /// Exit codes of the engine's client, and of a program that does not know the subcommand.
     private static let missing: Set<Int32> = [64, 126, 127]
 
     private let state: Mutex<State> = Mutex(State())
@@ -70,15 +70,15 @@ final class ContainedObserver: Observer {
             guard let lines = program.lines(milliseconds: 50) else { break }
             lines.forEach(take)
         }
-        let (code, complaint, rest) = program.end(seconds: ContainedObserver.patience)
+        let (code, complaint, rest) = program.end(seconds: ContainedObserver.endTimeout)
         rest.forEach(take)
         guard !ContainedObserver.missing.contains(code) else {
             return end(
                 ObserverEnding(
                     code: 2,
                     reason:
-                        "the image of the servers has no program that can do this (\(complaint)). "
-                        + "Give them the present one: aviary roll --image IMAGE"))
+                        "the image of the servers has no program that can do this (\(complaint))",
+                    advice: ". Give them the present one: \(run: .roll, "--image", "IMAGE")"))
         }
         end(ObserverEnding(code: code, reason: complaint))
     }

@@ -1,5 +1,6 @@
 // What a backup knows of its observer, wherever that runs.
 
+import Messages
 internal import ServerDriver
 
 /// One run of the observer of a backup.
@@ -24,4 +25,6 @@ struct ObserverEnding: Equatable, Sendable {
     var code: Int32
     /// Its last error.
     var reason: String?
+    /// What the user can do about it, as a sentence after the reason.
+    var advice: Message = ""
 }

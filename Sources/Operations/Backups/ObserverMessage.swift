@@ -2,10 +2,13 @@
 //
 //     condition yes 0x10000002a 35
 //     warning the connection to the leader is lost
+//
+// The observer runs from the image of the servers, which can be of another release. So these lines
+// must not change.
 
 internal import AviaryRecords
-internal import ServerDriver
 internal import DataHistory
+internal import ServerDriver
 
 /// A line from the observer to its backup.
 enum ObserverMessage: Equatable, Sendable {

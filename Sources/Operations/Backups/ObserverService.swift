@@ -2,14 +2,6 @@ internal import ServerDriver
 internal import ServerProbes
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Runs the observer of a backup for another process, which is at the other end of this one's input and
 /// output.
 ///
@@ -17,7 +9,6 @@ import SystemCalls
 package enum ObserverService {
     /// The line that asks for a snapshot.
     static let snapshotWord = "snapshot"
-    private static let waitMilliseconds: CInt = 100
 
     /// Runs until the input ends or the observer does, and returns the exit code of the observer.
     ///
@@ -56,12 +47,9 @@ package enum ObserverService {
 
     /// Waits a moment for the other process.
     private static func question() -> Question? {
-        var polled = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
-        guard unsafe poll(&polled, 1, waitMilliseconds) > 0 else { return nil }
-        var buffer = [UInt8](repeating: 0, count: 4096)
-        let count = Platform.read(STDIN_FILENO, &buffer)
-        if count < 0, errno == EINTR { return nil }
+        let input = Descriptor.standardInput
+        if Descriptor.wait(toRead: [input], seconds: 0.1).isEmpty { return nil }
         // Every line asks for a snapshot.
-        return count > 0 ? .snapshot : .end
+        return ((try? Descriptor.read(input, count: 4096)) ?? []).isEmpty ? .end : .snapshot
     }
 }

@@ -2,19 +2,11 @@ internal import ServerHosts
 internal import ServerProbes
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A command of the user that reads a stream from its standard input.
 ///
 /// It has no part in Ctrl-C: it ends when the stream does.
 struct StreamCommand: ~Copyable {
-    private let pid: pid_t
+    private let pid: Int32
     private var input: CInt
     private var ending: ProcessEnding?
 
@@ -22,47 +14,41 @@ struct StreamCommand: ~Copyable {
     ///
     /// `variables` are added to its environment.
     init?(_ text: String, adding variables: [String]) {
-        var ends: [CInt] = [-1, -1]
-        guard unsafe pipe(&ends) == 0 else { return nil }
-        _ = fcntl(ends[1], F_SETFD, FD_CLOEXEC)
+        guard let pipe = try? Descriptor.makePipe() else { return nil }
         // A command that stops reading must not stop this program.
-        _ = fcntl(ends[1], F_SETFL, O_NONBLOCK)
-        let (pid, failure) = LocalProcess.spawn(
-            "/bin/sh", ["-c", text], adding: variables, [(ends[0], 0)])
-        _ = Platform.close(ends[0])
-        guard failure == 0 else {
-            _ = Platform.close(ends[1])
+        Descriptor.setBlocking(false, pipe.write)
+        let pid = try? Processes.spawn(
+            "/bin/sh", ["-c", text], adding: variables, [(pipe.read, 0)])
+        Descriptor.close(pipe.read)
+        guard let pid else {
+            Descriptor.close(pipe.write)
             return nil
         }
         self.pid = pid
-        input = ends[1]
+        input = pipe.write
     }
 
-    deinit { if input >= 0 { _ = Platform.close(input) } }
+    deinit { Descriptor.close(input) }
 
     /// Writes as many of the bytes as the command takes soon, perhaps none; returns their number, or
     /// nil if it does not read any more.
     func write(_ bytes: ArraySlice<UInt8>) -> Int? {
-        let count = Platform.write(input, bytes)
-        if count >= 0 { return count }
-        guard errno == EAGAIN || errno == EINTR else { return nil }
-        var space = pollfd(fd: input, events: Int16(POLLOUT), revents: 0)
-        _ = unsafe poll(&space, 1, 250)
+        do { return try Descriptor.writeSome(bytes, to: input) } catch {
+            guard error == .wouldBlock else { return nil }
+        }
+        _ = Descriptor.wait(toWrite: [input], seconds: 0.25)
         return 0
     }
 
     /// Returns how the command has ended; nil if it runs.
     mutating func ended() -> ProcessEnding? {
-        if let ending { return ending }
-        var status: CInt = 0
-        guard unsafe waitpid(pid, &status, WNOHANG) == pid else { return nil }
-        ending = ProcessEnding(waitStatus: status)
+        if ending == nil { ending = (try? Processes.collect(pid))?.ending }
         return ending
     }
 
     /// Closes its input, and waits for its end; nil if it still runs after `seconds`.
     mutating func finish(seconds: Double) -> ProcessEnding? {
-        if input >= 0 { _ = Platform.close(input) }
+        Descriptor.close(input)
         input = -1
         return wait(seconds: seconds)
     }
@@ -72,9 +58,9 @@ struct StreamCommand: ~Copyable {
     /// The next command could write to the same place.
     mutating func end(seconds: Double) -> ProcessEnding? {
         if let ending = finish(seconds: seconds) { return ending }
-        for signal in [SIGTERM, SIGKILL] {
+        for signal in [Signal.terminate, .kill] {
             // The command has a process group of its own.
-            kill(-pid, signal)
+            try? signal.send(to: -pid)
             if let ending = wait(seconds: 10) { return ending }
         }
         return nil

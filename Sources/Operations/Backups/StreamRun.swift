@@ -113,7 +113,7 @@ final class StreamRun: Sendable {
         say(text)
     }
 
-    private static var now: Int64 { Int64(MachineProbe.time * 1000) }
+    private static var now: Int64 { WallClock.milliseconds() }
 
     /// Runs the command once; returns why it has ended, or nil if the backup has ended it.
     private func runOnce() -> String? {

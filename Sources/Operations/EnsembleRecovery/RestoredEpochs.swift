@@ -1,5 +1,5 @@
-internal import Ensembles
 internal import AviaryRecords
+internal import Ensembles
 internal import Messages
 internal import ServerHosts
 internal import Specs

@@ -20,8 +20,10 @@ func `an observer's line is read as it was meant`(_ message: ObserverMessage) {
 @Test func `a clock of another machine does not matter`() {
     var condition = GuestServer.Condition()
     condition.leaderHeard = 5000
-    guard case .condition(_, _, let before) = ObserverMessage(condition, now: 5040) else { return }
-    #expect(before == 40)
+    (condition.isInStep, condition.last) = (true, Zxid(7))
+    #expect(
+        ObserverMessage(condition, now: 5040)
+            == .condition(isInStep: true, last: Zxid(7), heardBefore: 40))
 }
 
 @Test(arguments: ["", "condition", "condition yes 1 2 3 4", "ended", "ended x", "docker: error"])

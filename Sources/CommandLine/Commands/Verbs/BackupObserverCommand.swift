@@ -1,7 +1,7 @@
 import ArgumentParser
 import Backups
 
-/// The verb `aviary backup-observer DIR`: the part of a backup that runs beside servers in containers.
+/// The subcommand `aviary backup-observer DIR`: the part of a backup that runs beside servers in containers.
 struct BackupObserverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup-observer",

@@ -122,7 +122,8 @@ struct RecoverCommand: ParsableCommand {
                 .adding([
                     JSONValue.Field("milliseconds", .integer(milliseconds)),
                     JSONValue.Field("connect", .string(addresses)),
-                ]), "\(name) serves again after \(milliseconds) ms; clients connect to \(addresses)")
+                ]), "\(name) serves again after \(milliseconds) ms; clients connect to \(addresses)"
+        )
     }
 
     private func recoverFiles(_ request: RecoveryRequest) throws {

@@ -52,7 +52,8 @@ package struct ExternalRecovery {
     package func write() throws {
         guard report.isComplete || request.isLossAccepted else {
             throw LauncherError(
-                "nothing was written. To continue without these writes: \(request.acceptingLoss)" as Message)
+                "nothing was written. To continue without these writes: \(request.acceptingLoss)"
+                    as Message)
         }
         let best = servers.disks.remains[report.source]
         let source = servers.disks.sources[report.source]

@@ -172,7 +172,8 @@ struct ManagedRecovery {
         guard first.report.isComplete || request.isLossAccepted else {
             show(first.text)
             throw LauncherError(
-                "nothing was changed. To continue without these writes: \(request.acceptingLoss)" as Message)
+                "nothing was changed. To continue without these writes: \(request.acceptingLoss)"
+                    as Message)
         }
         let identity = folder.identity
         let running = found.servers.filter { ServerProcess($0).pid != nil }.map(\.server.id)
@@ -218,8 +219,10 @@ struct ManagedRecovery {
                 output.note("server \(id): \(error). If it does not start: \(run: .replace, id)")
             }
         }
-        try UnusedSuccessors(folder: folder, last: note?.attempt.report.last ?? .zero, output: output)
-            .end(with: found.spec)
+        try UnusedSuccessors(
+            folder: folder, last: note?.attempt.report.last ?? .zero, output: output
+        )
+        .end(with: found.spec)
         try folder.forgetNextIdentity()
         return LauncherError(
             "servers that were lost are back, and a majority has every acknowledged write. The "
@@ -246,7 +249,8 @@ struct ManagedRecovery {
         try folder.forgetWanted()
         let (spec, notes) = try nextSpec()
         for note in notes { output.note("\(note)") }
-        try UnusedSuccessors(folder: folder, last: best.last, output: output).begin(spec, after: found.spec)
+        try UnusedSuccessors(folder: folder, last: best.last, output: output).begin(
+            spec, after: found.spec)
         let servers = ServerFolder.all(of: spec, in: folder.path)
         // Docker and systemd would start a crashed server again while it gets other data.
         found.dismantle()

@@ -29,7 +29,8 @@ struct RecoveryRefusal {
                 ? "the servers: \(Remedy(.start, servers.map(\.description)))"
                 : "servers \(text(servers)), and do not recover"
             return LauncherError(
-                "the disks of a majority are there, and have every acknowledged write. Start " ++ start)
+                "the disks of a majority are there, and have every acknowledged write. Start "
+                    ++ start)
         case .returned:
             return LauncherError(
                 "servers that were lost are back, and a majority has every acknowledged write. To undo "

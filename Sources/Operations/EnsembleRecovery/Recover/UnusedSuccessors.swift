@@ -1,5 +1,5 @@
-import Ensembles
 import AviaryRecords
+import Ensembles
 import ServerHosts
 import Specs
 import Storage

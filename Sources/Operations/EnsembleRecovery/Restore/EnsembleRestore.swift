@@ -125,7 +125,9 @@ package struct EnsembleRestore {
 
     /// Completes a restore that was interrupted: it may have moved the data that this one reads.
     private func completeInterrupted() {
-        guard var found = try? findEnsemble(), let note = found.folder.openRestoreNote else { return }
+        guard var found = try? findEnsemble(), let note = found.folder.openRestoreNote else {
+            return
+        }
         guard !isOnlyPlanned else {
             let name = found.folder.name
             return output.note("a restore of \(name) was interrupted; the next start completes it")

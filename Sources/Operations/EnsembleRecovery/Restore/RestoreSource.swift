@@ -79,7 +79,9 @@ package struct RestoreSource {
                     ++ "\(run: .restore, "FOLDER", "--to", "…")" ++ problems.joined(separator: ""))
         }
         self = best
-        if !problems.isEmpty { notes.append("These files are left out:" ++ problems.joined(separator: "")) }
+        if !problems.isEmpty {
+            notes.append("These files are left out:" ++ problems.joined(separator: ""))
+        }
     }
 
     /// Whether the files are known to be those of another ensemble.
@@ -156,7 +158,9 @@ extension ManagedEnsemble {
     /// Whether a server has znodes of clients, or files that cannot be read and may have some.
     func mayHaveZnodes(_ output: RecoveryOutput) -> Bool {
         servers.contains { files in
-            guard files.site.problem == nil, let place = try? files.dataPlace(output) else { return true }
+            guard files.site.problem == nil, let place = try? files.dataPlace(output) else {
+                return true
+            }
             if place.logs.isEmpty, place.snapshots.isEmpty { return false }
             return (try? Restoration(place, to: nil).hasZnodes()) ?? true
         }

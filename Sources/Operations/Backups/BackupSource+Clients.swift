@@ -1,11 +1,11 @@
 // Where a backup finds the addresses and users of clients.
 
-import AviaryRecords
-import Backups
-import Configuration
-import ServerHosts
-import ServerProbes
-import Storage
+internal import AviaryRecords
+internal import Configuration
+internal import ServerHosts
+internal import ServerProbes
+import Specs
+internal import Storage
 
 extension BackupSource {
     /// Returns where the members tell of their clients, as far as this program can read or ask it.
@@ -35,7 +35,7 @@ extension BackupSource {
     ///
     /// Only a port that the server itself names gets the password: another program can have any other.
     private func asked(_ members: Membership, except known: Int?) -> [ClientSource] {
-        guard let credential, let user = try? ChangeOptions.authentication(in: credential) else {
+        guard let credential, let user = try? CredentialFile.read(credential) else {
             return []
         }
         let others = members.members.filter { Int($0.id.description) != known && $0.client != nil }

@@ -1,51 +1,37 @@
-import ArgumentParser
-import AviaryRecords
-import Backups
-import Configuration
-import Ensembles
-import Messages
-import ServerHosts
-import ServerProbes
-import SpecImport
-import Specs
-import Storage
+internal import AviaryRecords
+internal import Configuration
+package import Ensembles
+internal import Messages
+internal import ServerHosts
+internal import ServerProbes
+internal import SpecImport
+package import Specs
+internal import Storage
 
 /// The ensemble that a backup copies.
-struct BackupSource: ParsableArguments {
-    @Option(
-        name: [
-            .customLong("server"), .customLong("server", withSingleDash: true), .customShort("s"),
-        ],
-        help: "HOST:PORT,... of all servers of an ensemble, instead of one of this machine.")
-    var server: String?
+package struct BackupSource: Sendable {
+    /// An ensemble that has a spec.
+    package enum Known {
+        case managed(ManagedEnsemble)
+        case external(EnsembleSpec)
+    }
 
-    @Option(
-        name: .long,
-        help: """
-            File with user:password, if only some users may read the members; with the \
-            administrator's, the backup also gets the addresses of clients.
-            """,
-        completion: .file())
-    var credential: String?
+    /// The addresses of all servers.
+    let server: String?
+    /// The zoo.cfg of a server.
+    let config: String?
+    /// A file with `user:password`.
+    let credential: String?
+    private let home: EnsembleHome
+    /// Finds the ensemble anew, if neither `server` nor `config` names it.
+    let own: @Sendable () throws -> Known
 
-    @OptionGroup var ensemble: EnsembleOptions
-
-    @Option(
-        name: .long, help: "The spec of servers that aviary does not start.",
-        completion: .file(extensions: ["yaml", "yml"]))
-    var spec: String?
-
-    @Option(
-        name: .long,
-        help: "The zoo.cfg of a server, if its ensemble has TLS or passwords between the servers.",
-        completion: .file(extensions: ["cfg"]))
-    var config: String?
-
-    func validate() throws {
-        let count = [spec, config, server, ensemble.name].count { $0 != nil }
-        guard count <= 1 else {
-            throw ValidationError("name one ensemble: --ensemble, --server, --spec or --config")
-        }
+    package init(
+        server: String?, config: String?, credential: String?, in home: EnsembleHome,
+        own: @escaping @Sendable () throws -> Known
+    ) {
+        (self.server, self.config, self.credential) = (server, config, credential)
+        (self.home, self.own) = (home, own)
     }
 
     /// Returns the members of the ensemble at this time.
@@ -82,22 +68,6 @@ struct BackupSource: ParsableArguments {
         return ensemble
     }
 
-    enum Known {
-        case managed(ManagedEnsemble)
-        case external(EnsembleSpec)
-    }
-
-    /// Returns the ensemble of the spec, or of this machine.
-    func own() throws -> Known {
-        var options = ensemble
-        if let spec {
-            let read = try SpecFile.read(spec)
-            if read.runtime == .external { return .external(read) }
-            options.name = read.name
-        }
-        return .managed(try options.find())
-    }
-
     /// The name of the ensemble; nil if aviary does not start its servers.
     var managedName: String? {
         guard config == nil, server == nil, case .managed(let found)? = try? own() else {
@@ -118,7 +88,7 @@ struct BackupSource: ParsableArguments {
     /// Lets the doctor know of a backup.
     func remember(_ folder: String) {
         guard managedName != nil, case .managed(let found)? = try? own() else {
-            try? ensemble.place.home.noteBackup(in: folder)
+            try? home.noteBackup(in: folder)
             return
         }
         try? found.folder.noteBackup(in: folder)
@@ -158,9 +128,9 @@ struct BackupSource: ParsableArguments {
                     + "its data directory instead: cp -a")
         }
         // A server may know itself by a wildcard. Its file is on its own host.
-        for place in members.members.indices where members.members[place].quorum.isWildcard {
-            members.members[place].quorum.host = "127.0.0.1"
-            members.members[place].election.host = "127.0.0.1"
+        for index in members.members.indices where members.members[index].quorum.isWildcard {
+            members.members[index].quorum.host = "127.0.0.1"
+            members.members[index].election.host = "127.0.0.1"
         }
         members.version = 0
         return ObservedEnsemble(

@@ -1,0 +1,60 @@
+import ArgumentParser
+import Backups
+import Ensembles
+import Specs
+
+/// The options that name the ensemble of a backup.
+struct BackupSourceOptions: ParsableArguments {
+    @Option(
+        name: [
+            .customLong("server"), .customLong("server", withSingleDash: true), .customShort("s"),
+        ],
+        help: "HOST:PORT,... of all servers of an ensemble, instead of one of this machine.")
+    var server: String?
+
+    @Option(
+        name: .long,
+        help: """
+            File with user:password, if only some users may read the members; with the \
+            administrator's, the backup also gets the addresses of clients.
+            """,
+        completion: .file())
+    var credential: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+
+    @Option(
+        name: .long, help: "The spec of servers that aviary does not start.",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @Option(
+        name: .long,
+        help: "The zoo.cfg of a server, if its ensemble has TLS or passwords between the servers.",
+        completion: .file(extensions: ["cfg"]))
+    var config: String?
+
+    func validate() throws {
+        let count = [spec, config, server, ensemble.name].count { $0 != nil }
+        guard count <= 1 else {
+            throw ValidationError("name one ensemble: --ensemble, --server, --spec or --config")
+        }
+    }
+
+    var source: BackupSource {
+        BackupSource(
+            server: server, config: config, credential: credential, in: ensemble.place.home
+        ) { try own() }
+    }
+
+    /// Returns the ensemble of the spec, or of this machine.
+    private func own() throws -> BackupSource.Known {
+        var options = ensemble
+        if let spec {
+            let read = try SpecFile.read(spec)
+            if read.runtime == .external { return .external(read) }
+            options.name = read.name
+        }
+        return .managed(try options.find())
+    }
+}
