@@ -1,10 +1,10 @@
 // Finds the running server of this container among the processes. Only the server's own arguments
 // show which zoo.cfg it uses.
 
-package import Messages
+import Messages
 internal import ServerHosts
 internal import ServerProbes
-package import Specs
+import Specs
 import SystemCalls
 
 /// The process of a running server.

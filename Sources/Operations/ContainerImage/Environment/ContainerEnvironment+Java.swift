@@ -35,10 +35,12 @@ extension ContainerEnvironment {
     /// a spec.
     func makeWayForOptions(in settings: inout ContainerSettings) {
         let prefix = "-Dzookeeper."
-        let keys = javaFlags.split(whereSeparator: \.isWhitespace)
+        let options: [String] = javaFlags.split(whereSeparator: \.isWhitespace)
             .compactMap { ContainerServers.pair($0)?.key }
-            .filter { $0.hasPrefix(prefix) || $0 == "-Djute.maxbuffer" }
-            .map { String($0.dropFirst($0.hasPrefix(prefix) ? prefix.count : 2)) }
+        let keys = options.compactMap { option -> String? in
+            if option.hasPrefix(prefix) { return String(option.dropFirst(prefix.count)) }
+            return option == "-Djute.maxbuffer" ? "jute.maxbuffer" : nil
+        }
         settings.remove { keys.contains($0.key) && KnownKeys.isPassedOn($0.key) }
     }
 }

@@ -4,6 +4,7 @@
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
+import Messages
 internal import Specs
 
 extension ContainerServerPlanner {
@@ -59,8 +60,8 @@ extension ContainerServerPlanner {
         let client = parts.count > 1 ? ";\(parts[1])" : impliedClientPort
         settings.set("server.\(id)", "\(place):observer\(client)", "AVIARY_JOIN")
         notes.append(
-            "server \(id) is not in the list of servers: it joins as an observer until 'aviary "
-                + "apply' adds it")
+            "server \(id) is not in the list of servers: it joins as an observer until "
+                + "'\(Remedy(.apply).command())' adds it")
         return obsolete
     }
 

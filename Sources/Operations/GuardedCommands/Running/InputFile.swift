@@ -7,17 +7,22 @@ import SystemCalls
 struct InputFile: ~Copyable {
     let descriptor: CInt
 
-    init(_ bytes: [UInt8]) throws {
+    init(_ bytes: [UInt8]) throws { descriptor = try InputFile.open(with: bytes) }
+
+    private static func open(with bytes: [UInt8]) throws -> CInt {
         let folder = Files.temporaryFolder
-        do { descriptor = try Files.openUnnamed("\(folder)/aviary-input-") } catch {
+        let file: CInt
+        do { file = try Files.openUnnamed("\(folder)/aviary-input-") } catch {
             throw LauncherError(
                 "no file can be created in \(folder): \(error). Set TMPDIR to a "
                     + "folder where you may write")
         }
-        do { try Descriptor.write(bytes, to: descriptor) } catch {
+        do { try Descriptor.write(bytes, to: file) } catch {
+            Descriptor.close(file)
             throw LauncherError("cannot write to \(folder): \(error)")
         }
-        Descriptor.rewind(descriptor)
+        Descriptor.rewind(file)
+        return file
     }
 
     deinit { Descriptor.close(descriptor) }
