@@ -29,8 +29,9 @@ package final class EnsembleTakeover {
         let sshOptions: [String]
         let acceptsJobs: Bool
 
-        /// `program` is the path of this program, and `image` the container image of Aviary. With
-        /// `acceptsJobs`, jobs are left alone of which it is not known whether they start an old server.
+        /// `program` is the path of this program, and `image` the container image of Aviary.
+        ///
+        /// With `acceptsJobs`, the hosts leave jobs alone that they cannot judge.
         package init(program: String, image: String, sshOptions: [String], acceptsJobs: Bool) {
             self.program = program
             self.image = image
