@@ -3,6 +3,7 @@
 import AviaryRecords
 import Foundation
 import Messages
+import ServerHosts
 import SystemCalls
 import Testing
 
