@@ -161,7 +161,11 @@ let package = Package(
 
         // The planner: the next safe step of a change
         module(
-            "Launcher/EnsemblePlan", ["AviaryJute", "AviaryRecords", "Configuration", "Formats"]),
+            "Launcher/EnsemblePlan",
+            ["AviaryJute", "AviaryRecords", "Configuration", "Formats", "Messages"]),
+        // One pass from the observed to the desired state, over any runtime
+        module(
+            "Launcher/Reconciler", ["AviaryRecords", "Configuration", "EnsemblePlan", "Messages"]),
         // The format of specs
         module(
             "Launcher/Specs",
@@ -189,8 +193,8 @@ let package = Package(
             "Launcher/Runtimes",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
-                "Ensembles", "Formats", "Messages", "ServerHosts", "ServerProbes", "Specs",
-                "Storage", "SystemCalls",
+                "Ensembles", "Formats", "Messages", "Reconciler", "ServerHosts", "ServerProbes",
+                "Specs", "Storage", "SystemCalls",
             ]),
 
         // MARK: Operations: what operators do with an ensemble
@@ -294,8 +298,8 @@ let package = Package(
                 "ArgumentParser", "AviaryClient", "AviaryRecipes", "AviaryRecords", "Backups",
                 "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory", "EnsembleDoctor",
                 "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults", "Formats",
-                "GuardedCommands", "InteractiveShell", "Manifests", "Messages", "Runtimes",
-                "Salvage", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
+                "GuardedCommands", "InteractiveShell", "Manifests", "Messages", "Reconciler",
+                "Runtimes", "Salvage", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
                 "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover", "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
@@ -313,7 +317,8 @@ let package = Package(
             "Testing/Simulation",
             [
                 "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "Configuration",
-                "DataHistory", "EnsemblePlan", "Quorum", "Salvage", "ServerCore", "Storage",
+                "DataHistory", "EnsemblePlan", "Quorum", "Reconciler", "Salvage", "ServerCore",
+                "Storage",
             ]),
         // Invalid input for every decoder
         module(
@@ -383,8 +388,8 @@ let package = Package(
             "Launcher/LauncherTests",
             [
                 "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Ensembles",
-                "Formats", "Messages", "Runtimes", "ServerHosts", "ServerProbes", "Specs",
-                "Storage", "SystemCalls",
+                "Formats", "Messages", "Reconciler", "Runtimes", "ServerHosts", "ServerProbes",
+                "Specs", "Storage", "SystemCalls",
             ]),
         tests(
             "Operations/BackupsTests",
@@ -436,7 +441,8 @@ let upcoming = [
 // as long as to compile it.
 let computing: Set = [
     "AviaryJute", "AviaryRecords", "AviaryRecipeMachines", "Configuration", "DataHistory",
-    "EnsemblePlan", "Fuzzing", "Quorum", "Salvage", "ServerCore", "Simulation", "Storage", "Tree",
+    "EnsemblePlan", "Fuzzing", "Quorum", "Reconciler", "Salvage", "ServerCore", "Simulation",
+    "Storage", "Tree",
 ]
 for target in package.targets where target.type != .system {
     let isStrict = !seesCoreFoundation(target)

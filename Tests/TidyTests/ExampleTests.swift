@@ -8,14 +8,14 @@ import Testing
 ///
 /// `test_swift_client.py` compiles them as an application too.
 private let compiled = [
-    "Tests/AviaryClientTests/Examples/", "Tests/AviaryRecipesTests/Examples/",
+    "Tests/Client/AviaryClientTests/Examples/", "Tests/Client/AviaryRecipesTests/Examples/",
     "Tests/Interop/application/",
 ]
 
 private let pages: [String] = {
     let folders = [
-        "Documentation", "Sources/AviaryClient/AviaryClient.docc",
-        "Sources/AviaryRecipes/AviaryRecipes.docc",
+        "Documentation", "Sources/Client/AviaryClient/AviaryClient.docc",
+        "Sources/Client/AviaryRecipes/AviaryRecipes.docc",
     ]
     return folders.flatMap { folder in
         let found = try? FileManager.default.contentsOfDirectory(

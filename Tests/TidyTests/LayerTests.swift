@@ -1,43 +1,22 @@
-// Checks the layers of Documentation/Internals/ARCHITECTURE.md: a target imports only lower layers, and
-// targets without I/O import no sockets, files, clocks or tasks.
+// Checks the groups of Documentation/Internals/ARCHITECTURE.md: a target imports only lower targets,
+// and targets without I/O import no sockets, files, clocks or tasks.
 
 import Testing
 
-/// The targets by layer, the lowest first; targets of one layer do not import each other.
-private let layers: [[String]] = [
-    [
-        "AviaryJute", "AviaryResolver", "CChecksum", "CCommit", "CReaper", "CYAML", "ConsolePage",
-        "AviaryMutants",
-    ],
-    ["YAML", "AviaryDigestMD5"],
-    ["AviaryRecords"],
-    ["Configuration", "Tree", "Storage", "EnsemblePlan", "AviaryRecipeMachines"],
-    ["Quorum", "Specs", "Certificates", "Salvage"],
-    ["ServerCore", "AviaryClient", "ServerProbes"],
-    ["AviaryServer", "AviaryShell", "DataHistory", "ServerHosts", "SpecImport", "AviaryRecipes"],
-    ["AviaryEnsemble", "Backups", "ContainerImage", "Faults", "Simulation", "TreeFiles"],
-    ["Manifests", "EnsembleChanges", "EnsembleDoctor"],
-    ["AviaryCommands", "Fuzzing"],
-    ["aviary", "simulate", "fuzz"],
+private let groups = [
+    "Base", "Client", "Server", "Launcher", "Operations", "CommandLine", "Testing",
 ]
-
-private let levelOf: [String: Int] = {
-    var levels: [String: Int] = [:]
-    for (level, targets) in layers.enumerated() {
-        for target in targets { levels[target] = level }
-    }
-    return levels
-}()
 
 /// Targets without I/O; they must not import the modules in `impure`.
 private let pureTargets: Set<String> = [
     "AviaryJute", "YAML", "AviaryDigestMD5", "AviaryRecords", "Configuration", "Tree", "Storage",
     "Quorum", "Salvage", "ServerCore", "AviaryClient", "EnsemblePlan", "Specs",
-    "AviaryRecipeMachines",
+    "AviaryRecipeMachines", "Formats", "Messages", "Reconciler",
 ]
 private let impure: [String: String] = [
-    "NIOPosix": "leave sockets to a driver, in AviaryServer or AviaryClient/Transport",
-    "NIOTransportServices": "leave sockets to a driver, in AviaryServer or AviaryClient/Transport",
+    "SystemCalls": "take time, randomness and files as arguments",
+    "NIOPosix": "leave sockets to a driver, in ServerDriver or AviaryClient/Transport",
+    "NIOTransportServices": "leave sockets to a driver, in ServerDriver or AviaryClient/Transport",
     "NIOCore": "take bytes as a span or an array; event loops belong to drivers",
     "Foundation": "use the standard library, or Glibc behind a seam",
     "FoundationEssentials": "use the standard library, or Glibc behind a seam",
@@ -50,29 +29,38 @@ private let impure: [String: String] = [
 
 /// Files in these targets that do I/O nevertheless, and the modules that they may import.
 private let drivers: [(prefix: String, modules: Set<String>)] = [
-    ("Sources/AviaryClient/Transport/", ["NIOPosix", "NIOCore", "Glibc", "Musl", "Darwin"]),
-    ("Sources/AviaryClient/ZooKeeperClient", ["NIOPosix", "NIOCore"]),
-    ("Sources/Storage/FileSystem/", ["Glibc", "Musl", "Darwin"]),
+    ("Sources/Client/AviaryClient/Transport/", ["NIOPosix", "NIOCore", "Glibc", "Musl", "Darwin"]),
+    ("Sources/Client/AviaryClient/ZooKeeperClient", ["NIOPosix", "NIOCore"]),
+    ("Sources/Server/Storage/FileSystem/", ["Glibc", "Musl", "Darwin"]),
     // Allocates memory in pages, which has no effect outside the process.
-    ("Sources/Tree/Memory.swift", ["Glibc", "Musl", "Darwin"]),
+    ("Sources/Server/Tree/Memory.swift", ["Glibc", "Musl", "Darwin"]),
     // Inspects directories of this machine, for a server's start and `doctor`. Never simulated.
-    ("Sources/Storage/Identity/IdentityPlace.swift", ["Glibc", "Musl", "Darwin"]),
+    ("Sources/Server/Storage/Identity/IdentityPlace.swift", ["Glibc", "Musl", "Darwin"]),
 ]
 
-@Test func `a target imports only targets of lower layers`() {
+@Test func `the manifest lists the targets group by group`() {
+    let ranks = Project.targets.map { groups.firstIndex(of: $0.group) ?? -1 }
+    #expect(ranks == ranks.sorted() && Set(ranks) == Set(groups.indices))
+}
+
+@Test func `a target imports only targets that stand before it`() throws {
+    let names = Project.targets.map(\.name)
     for file in Project.sources {
-        guard let level = levelOf[file.target] else {
-            Issue.record(
-                "\(file.path): the target \(file.target) has no layer; give it one in LayerTests")
-            continue
-        }
-        for (module, line) in file.imports {
-            guard let other = levelOf[module], other >= level else { continue }
-            Issue.record(
-                "\(file.path):\(line): \(file.target) (layer \(level)) imports \(module) (layer \(other)); move the shared code to a lower layer"
-            )
+        let own = try #require(names.firstIndex(of: file.target), "\(file.path) is in no target")
+        for (module, line) in file.imports where names.firstIndex(of: module) ?? -1 > own {
+            Issue.record("\(file.path):\(line): imports \(module); move the shared code down")
         }
     }
+}
+
+@Test func `few files import the C library`() {
+    let files = Project.sources.filter { $0.imports.contains { $0.module == "Glibc" } }
+    // Applications get the client's modules, and these have no part in SystemCalls.
+    let allowed = ["SystemCalls", "AviaryClient", "AviaryRecipes", "Storage", "Tree"]
+    for file in files where !allowed.contains(file.target) {
+        Issue.record("\(file.path): use SystemCalls instead of the C library")
+    }
+    #expect(files.count <= 20)
 }
 
 @Test func `targets without I/O import no sockets, files, clocks or tasks`() {

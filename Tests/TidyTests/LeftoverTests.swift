@@ -17,7 +17,7 @@ private let bans = [
     Ban(
         words: "fatal" + "Error(",
         instead: "return an error for a peer's mistake, use preconditionFailure for our own bug",
-        except: ["Sources/Tree/Memory.swift"]),  // Without memory no error can be reported.
+        except: ["Sources/Server/Tree/Memory.swift"]),  // Without memory no error can be reported.
     Ban(words: "try" + "!", instead: "throw the error on, or catch it where it can be reported"),
     Ban(words: "as" + "! ", instead: "use an enum with the cases, or `as?` with an error"),
     Ban(

@@ -8,8 +8,8 @@ struct SourceFile: Sendable {
     var path: String
     var lines: [Substring]
 
-    /// The target of the file: the second part of its path.
-    var target: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
+    /// The target of the file: the part of its path after the group.
+    var target: String { path.split(separator: "/").dropFirst(2).first.map(String.init) ?? "" }
 
     /// The names of the imported modules, with the number of the line.
     var imports: [(module: String, line: Int)] {
@@ -34,6 +34,14 @@ private let importKinds: Set<Substring> = ["struct", "class", "enum", "protocol"
 enum Project {
     static let top = URL(fileURLWithPath: #filePath)
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+
+    /// The targets of Package.swift with their groups, the lowest first.
+    static let targets: [(group: String, name: String)] = {
+        let text = try? String(
+            contentsOf: top.appendingPathComponent("Package.swift"), encoding: .utf8)
+        let declaration = /(?:(?:module|program)\(\s*"|path: "Sources\/)(\w+)\/(\w+)"/
+        return (text ?? "").matches(of: declaration).map { (String($0.1), String($0.2)) }
+    }()
 
     static let sources = files(in: "Sources")
     static let tests = files(in: "Tests")

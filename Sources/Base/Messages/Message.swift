@@ -38,6 +38,13 @@ package struct Message: Hashable, Sendable {
     /// The text for files and other processes: no command gets the name of an ensemble.
     package var plainText: String { text { $0.command() } }
 
+    /// Returns the message with one more sentence; nothing changes if that is empty.
+    package func followed(by sentence: Message) -> Message {
+        guard !sentence.isEmpty else { return self }
+        if case .text(let last)? = parts.last, last.hasSuffix(".") { return "\(self) \(sentence)" }
+        return "\(self). \(sentence)"
+    }
+
     package static func ++ (first: Message, second: Message) -> Message {
         var sum = first
         for part in second.parts { sum.append(part) }
@@ -98,6 +105,11 @@ extension DefaultStringInterpolation {
     @available(*, deprecated, message: "make the literal a Message, or use plainText")
     package mutating func appendInterpolation(_ message: Message) {
         appendLiteral(message.plainText)
+    }
+
+    @available(*, deprecated, message: "make the literal a Message, or use description")
+    package mutating func appendInterpolation(_ error: LauncherError) {
+        appendLiteral(error.description)
     }
 
     @available(*, deprecated, message: "make the literal a Message")

@@ -112,9 +112,27 @@ package enum Descriptor {
 
     /// Replaces the content of an open file.
     package static func overwrite(_ descriptor: CInt, with text: String) {
-        let bytes = Array(text.utf8)
         ftruncate(descriptor, 0)
-        _ = unsafe pwrite(descriptor, bytes, bytes.count, 0)
+        write(text, atStartOf: descriptor)
+    }
+
+    package static func write(_ text: String, atStartOf descriptor: CInt) {
+        _ = unsafe pwrite(descriptor, Array(text.utf8), text.utf8.count, 0)
+    }
+
+    /// Whether the reader of a pipe, or the terminal, is gone.
+    package static func isBroken(_ descriptor: CInt) -> Bool {
+        var polled = pollfd(fd: descriptor, events: 0, revents: 0)
+        return unsafe poll(&polled, 1, 0) == 1 && polled.revents & Int16(POLLERR) != 0
+    }
+
+    /// Returns the columns and lines of a terminal; nil for anything else.
+    package static func size(ofTerminal descriptor: CInt) -> (width: Int, height: Int)? {
+        var size = winsize()
+        guard unsafe ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else {
+            return nil
+        }
+        return (Int(size.ws_col), Int(size.ws_row))
     }
 
     /// Returns the ends of a new pipe, which programs that this process starts do not inherit.

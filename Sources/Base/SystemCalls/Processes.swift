@@ -40,6 +40,21 @@ package enum OwnProcess {
     package static var effectiveUser: UInt32 { geteuid() }
     package static var effectiveGroup: UInt32 { getegid() }
 
+    /// The path of the running program; nil if it is unknown.
+    package static var program: String? {
+        #if canImport(Darwin)
+            var buffer = [CChar](repeating: 0, count: 4096)
+            var size = UInt32(buffer.count)
+            return unsafe _NSGetExecutablePath(&buffer, &size) == 0 ? text(buffer) : nil
+        #else
+            // The kernel adds this mark if a newer build has replaced the file.
+            let mark = " (deleted)"
+            return Files.target(ofLink: "/proc/self/exe").map {
+                $0.hasSuffix(mark) ? String($0.dropLast(mark.count)) : $0
+            }
+        #endif
+    }
+
     /// The name of this machine.
     package static var hostName: String {
         var buffer = [CChar](repeating: 0, count: 257)
@@ -114,6 +129,9 @@ package enum Processes {
         return found > 0 ? (found, ProcessEnding(waitStatus: status)) : nil
     }
 
+    /// Whether a process exists, or with a negative number a process group.
+    package static func exists(_ pid: Int32) -> Bool { kill(pid, 0) == 0 || errno == EPERM }
+
     /// Returns the process group of a process, or -1; 0 stands for this process.
     package static func group(of pid: Int32) -> Int32 { getpgid(pid) }
 
@@ -154,8 +172,8 @@ package enum Processes {
         var defaults = sigset_t()
         unsafe sigemptyset(&defaults)
         for signal in [.interrupt, .terminate, .brokenPipe] + more {
- unsafe sigaddset(&defaults, signal.number)
- }
+            unsafe sigaddset(&defaults, signal.number)
+        }
         unsafe posix_spawnattr_setsigdefault(&attributes, &defaults)
         var blocked = sigset_t()
         unsafe sigemptyset(&blocked)
@@ -189,7 +207,9 @@ package enum Processes {
             usleep(10_000)
         }
         if result == 0 { return pid }
-        guard result == ENOEXEC, sharesTerminal, binary != "/bin/sh" else { throw SystemError(result) }
+        guard result == ENOEXEC, sharesTerminal, binary != "/bin/sh" else {
+            throw SystemError(result)
+        }
         // A script without '#!' is for the shell, as with `execvp`.
         return try spawn(
             "/bin/sh", ["-c", #"exec "$0" "$@""#, binary] + arguments, adding: entries, inherited,
@@ -199,7 +219,9 @@ package enum Processes {
     /// Returns the environment with these variables, as C strings.
     private static func variables(adding entries: [String]) -> [[CChar]] {
         let names = Set(entries.map { $0.prefix { $0 != "=" } })
-        return ProcessEnvironment.rawEntries.filter { !names.contains(text($0).prefix { $0 != "=" }) }
+        return ProcessEnvironment.rawEntries.filter {
+            !names.contains(text($0).prefix { $0 != "=" })
+        }
             + entries.map { Array($0.utf8CString) }
     }
 }

@@ -60,6 +60,17 @@ package struct NetworkAddress: Hashable, Sendable {
     }
 }
 
+extension NetworkAddress {
+    /// Creates the IPv4 address for this machine alone, or for all its addresses.
+    package init(isLoopback: Bool, port: Int) {
+        var address = sockaddr_in()
+        address.sin_family = sa_family_t(AF_INET)
+        address.sin_port = UInt16(truncatingIfNeeded: port).bigEndian
+        address.sin_addr.s_addr = isLoopback ? UInt32(0x7f00_0001).bigEndian : 0
+        bytes = unsafe withUnsafeBytes(of: address) { unsafe Array($0) }
+    }
+}
+
 /// Calls on stream sockets; programs that this process starts inherit none of them.
 package enum StreamSocket {
     package enum Option: Sendable { case reuseAddress, reusePort }

@@ -3,18 +3,11 @@ import Configuration
 import ContainerImage
 import Formats
 import GuardedCommands
+import Messages
 import ServerDriver
 import ServerProbes
 import Specs
 import SystemCalls
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
 
 /// The `aviary` program, with one subcommand for each verb.
 package struct AviaryCommand: AsyncParsableCommand {
@@ -88,8 +81,9 @@ package struct AviaryCommand: AsyncParsableCommand {
     package static func begin() {
         // If the caller has closed a standard descriptor, the next file would get its number. Writing still fails,
         // as it should.
-        for descriptor in 0..<CInt(3) where fcntl(descriptor, F_GETFD) < 0 {
-            _ = Platform.open("/dev/null", O_RDONLY, 0)
+        for descriptor in 0..<CInt(3) where !Descriptor.isOpen(descriptor) {
+            _ = try? Descriptor.open("/dev/null")
+            Descriptor.setInherited(true, descriptor)
         }
         _ = EntrypointCommand.preparedAsRoot
     }
@@ -127,7 +121,7 @@ package struct AviaryCommand: AsyncParsableCommand {
         if let word = words.first,
             let complaint = shellCommand(words) ?? unknownVerb(word) ?? negativeNumber(words)
         {
-            Program.note("aviary: \(complaint)")
+            Program.note("aviary: " ++ complaint)
             exit(withError: ExitCode(ExitStatus.misused.rawValue))
         }
         await run(words)
@@ -156,7 +150,7 @@ package struct AviaryCommand: AsyncParsableCommand {
     }
 
     /// Returns the message for a negative number, which the parser would take for an option.
-    static func negativeNumber(_ words: [String]) -> String? {
+    static func negativeNumber(_ words: [String]) -> Message? {
         guard let verb = words.first else { return nil }
         let place = words.indices.dropFirst().first { place in
             let isValue = words[place - 1].hasPrefix("-") && Int(words[place - 1]) == nil
@@ -165,25 +159,24 @@ package struct AviaryCommand: AsyncParsableCommand {
         guard let number = place.map({ words[$0] }) else { return nil }
         switch verb {
         case "scale":
-            return "scale takes the new number of voting servers, 1 to 255, and not "
-                + "\(number); to remove servers: 'aviary remove ID'"
+            return "scale takes the new number of voting servers, 1 to 255, and not \(number); to "
+                ++ "remove servers: '\(run: .remove, "ID")'"
         case "start", "stop", "restart", "kill", "pause", "resume", "logs", "remove", "replace",
             "roll":
-            return "\(verb) takes server ids, not \(number); 'aviary status' shows them"
+            return "\(verb) takes server ids, not \(number); '\(run: .status)' shows them"
         default: return nil
         }
     }
 
     /// Returns the message for a command of the ZooKeeper shell that was typed without `cli`.
-    static func shellCommand(_ words: [String]) -> String? {
+    static func shellCommand(_ words: [String]) -> Message? {
         guard let word = words.first else { return nil }
         let hasPath = zip(words, words.dropFirst()).contains { $0 != "--dir" && $1.hasPrefix("/") }
         // Without a znode, these words are about ensembles.
         let isAboutZnode = hasPath && ["ls", "create", "delete", "rm"].contains(word)
         guard isAboutZnode || shellCommands.contains(word) else { return nil }
         let typed = [word == "rm" ? "delete" : word] + words.dropFirst().map(ShellWord.quoted)
-        return "znodes are read and written with the ZooKeeper shell. Type: aviary cli "
-            + typed.joined(separator: " ")
+        return "znodes are read and written with the ZooKeeper shell. Type: \(Remedy(.cli, typed))"
     }
 
     private static let shellCommands: Set<String> = [
@@ -192,7 +185,7 @@ package struct AviaryCommand: AsyncParsableCommand {
     ]
 
     /// Returns the message for an unknown verb; the parser would only call it unexpected.
-    static func unknownVerb(_ word: String) -> String? {
+    static func unknownVerb(_ word: String) -> Message? {
         let verbs = configuration.subcommands.compactMap { $0.configuration.commandName }
         guard !word.hasPrefix("-"), word != "help", !verbs.contains(word) else { return nil }
         let hint = meantVerb(word, among: verbs).map { ". Did you mean \($0)?" } ?? "."

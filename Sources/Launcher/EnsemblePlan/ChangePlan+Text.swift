@@ -26,7 +26,9 @@ extension ChangePlan {
                     + "  \(entry.margin.outlook)")
         }
         if let obstacle {
-            lines += ["", "The plan ends here: \(obstacle.reason). Type: \(obstacle.advice)"]
+            lines += [
+                "", "The plan ends here: \(obstacle.reason). Type: \(obstacle.advice.plainText)",
+            ]
         }
         return lines.joined(separator: "\n")
     }
@@ -60,7 +62,7 @@ extension ChangePlan {
                 obstacle.map {
                     .object([
                         JSONValue.Field("reason", .string($0.reason)),
-                        JSONValue.Field("advice", .string($0.advice)),
+                        JSONValue.Field("advice", .string($0.advice.plainText)),
                     ])
                 } ?? .null),
         ])

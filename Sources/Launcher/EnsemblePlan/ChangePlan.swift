@@ -1,5 +1,6 @@
 package import AviaryRecords
 package import Configuration
+package import Messages
 
 /// The ordered steps from the observed state to the desired state.
 package struct ChangePlan: Equatable, Sendable {
@@ -27,7 +28,7 @@ package struct ChangePlan: Equatable, Sendable {
         /// What prevents the next step.
         package var reason: String
         /// The command to type.
-        package var advice: String
+        package var advice: Message
     }
 
     /// More steps than any change of 255 servers needs, even if each one joins, leaves and
@@ -74,8 +75,8 @@ package struct ChangePlan: Equatable, Sendable {
                 "the servers report contradictory states, and to \(step.text) would not change "
                 + "that",
             advice:
-                "aviary status, and compare the member list of each server: aviary cli -server "
-                + "HOST:PORT config")
+                "\(run: .status), and compare the member list of each server: "
+                ++ "\(run: .cli, "-server", "HOST:PORT", "config")")
         return plan
     }
 

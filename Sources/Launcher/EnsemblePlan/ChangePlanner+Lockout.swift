@@ -1,4 +1,5 @@
 internal import AviaryRecords
+package import Messages
 
 // Changes while the servers give the launcher no session. The launcher can still start and stop
 // servers, so a change of the settings that lock it out must never wait for a session.
@@ -32,5 +33,6 @@ package enum RefusedLogin {
         + "sessionRequireClientSASLAuth, enforce.auth.schemes and "
         + "DigestAuthenticationProvider.enabled in their settings)"
     /// The command that helps, for an ensemble that aviary has started.
-    package static let advice = "aviary apply SPEC, after you took that key out of the spec"
+    package static let advice: Message =
+        "\(run: .apply, "SPEC"), after you took that key out of the spec"
 }

@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Messages
 
 // Servers that move to another host. An id must never exist on two hosts, and must never vote with
 // an empty disk. So the server first leaves, stops, and its files are moved to the folder
@@ -48,7 +49,7 @@ extension ChangePlanner {
                 "server \(id) is to move to \(host), and its old host does not answer. If the "
                 + "server still runs there, two servers would have the id \(id)",
             advice:
-                "aviary apply SPEC, after you edited the spec: give the server at \(host) a new "
-                + "id, and delete server \(id)")
+                "\(run: .apply, "SPEC"), after you edited the spec: give the server at "
+                ++ "\(host) a new id, and delete server \(id)")
     }
 }

@@ -1,5 +1,6 @@
 package import AviaryRecords
 import Configuration
+import Messages
 
 // The servers that leave, change and move, their order, and the servers that are absent meanwhile.
 
@@ -94,7 +95,7 @@ extension ChangePlanner {
         guard QuorumMargin(wanted, synced: view.synced).mayFail != nil else {
             return .blocked(
                 reason: "too few servers of the new groups are up to date",
-                advice: "aviary status, and start the servers that are missing")
+                advice: "\(run: .status), and start the servers that are missing")
         }
         let step = ChangeStep.replaceAll(wanted)
         if QuorumMargin(wanted, synced: synced(during: step)).mayFail != nil { return .step(step) }
@@ -104,8 +105,8 @@ extension ChangePlanner {
             return .blocked(
                 reason: "to \(step.text) would move too many servers at once: clients would wait",
                 advice:
-                    "aviary apply SPEC with one moved server at a time; or, to let clients wait, "
-                    + "the same again with --accept-outage")
+                    "\(run: .apply, "SPEC") with one moved server at a time; or, to let "
+                    ++ "clients wait, the same again with --accept-outage")
         }
         return .step(step)
     }

@@ -1,12 +1,13 @@
 package import AviaryRecords
 import Configuration
+package import Messages
 
 /// The planner's decision about the next step.
 package enum ChangeDecision: Equatable, Sendable {
     /// Take this step, then observe the ensemble again before anything else.
     case step(ChangeStep)
     /// No step is possible or safe: the reason, and the command to type.
-    case blocked(reason: String, advice: String)
+    case blocked(reason: String, advice: Message)
     /// The ensemble matches the goal.
     case done
 }
@@ -80,7 +81,7 @@ package struct ChangePlanner: Sendable {
         guard view.server(id)?.isPaused ?? false else { return .step(.awaitSync(id)) }
         return .blocked(
             reason: "server \(id) is paused, so it cannot catch up with the leader",
-            advice: "aviary resume \(id), and then the same again")
+            advice: "\(run: .resume, id), and then the same again")
     }
 
     // MARK: 2. Make the operator's credential known
@@ -172,7 +173,8 @@ package struct ChangePlanner: Sendable {
             return .blocked(
                 reason: "server \(id) is the last participant",
                 advice:
-                    "aviary add, then the same again; or remove the ensemble: aviary down --purge")
+                    "\(run: .add), then the same again; or remove the ensemble: "
+                    ++ "\(run: .down, "--purge")")
         }
         let margin = QuorumMargin(next, synced: view.synced)
         guard margin.mayFail != nil else { return tooFew(.remove(id), margin) }
@@ -185,19 +187,20 @@ package struct ChangePlanner: Sendable {
                 reason:
                     "server \(id) has several addresses, and a spec has only one for each server, "
                     + "so this change would remove the others",
-                advice: "aviary cli, and its command reconfig, which supports several addresses")
+                advice: "\(run: .cli), and its command reconfig, which supports several addresses")
         }
         let next = after(replacing: wanted)
         guard !next.voters.isEmpty else {
             return .blocked(
                 reason: "server \(id) is the last participant",
-                advice: "aviary add, and then the same again")
+                advice: "\(run: .add), and then the same again")
         }
         if let other = next.members.first(where: { $0.id != id && $0.collides(with: wanted) }) {
             return .blocked(
                 reason: "the new address of server \(id) belongs to server \(other.id)",
                 advice:
-                    "aviary apply SPEC with other ports for one of them, and then the same again")
+                    "\(run: .apply, "SPEC") with other ports for one of them, and then the "
+                    ++ "same again")
         }
         let during = QuorumMargin(next, synced: synced(during: .change(wanted)))
         guard during.mayFail != nil || goal.isOutageAccepted else {
@@ -246,7 +249,7 @@ package struct ChangePlanner: Sendable {
             // Only an ensemble that aviary has started can grow by a command.
             let growth =
                 view.servers.contains(where: \.isElsewhere)
-                ? "" : "aviary scale 3, and then the same again; or, "
+                ? "" : "\(run: .scale, "3"), and then the same again; or, "
             return .blocked(
                 reason: committed.voters.count == 1
                     ? "server \(committed.voters[0]) is the only voting server: clients would wait "
@@ -263,12 +266,12 @@ package struct ChangePlanner: Sendable {
                 reason:
                     "to \(step.text) would leave too few servers for clients while server \(ids) "
                     + "is stopped: \(margin.text)",
-                advice: "aviary start \(ids), and then the same again")
+                advice: "\(run: .start, ids), and then the same again")
         }
         return .blocked(
             reason: "to \(step.text) would leave too few servers for clients: \(margin.text)",
             advice:
-                "aviary status, and start the servers that are missing; or, to let clients wait, "
-                + "the same again with --accept-outage")
+                "\(run: .status), and start the servers that are missing; or, to let "
+                ++ "clients wait, the same again with --accept-outage")
     }
 }

@@ -1,11 +1,11 @@
 // Abandons a change: the current state becomes the desired state. Running servers are not touched.
 
 internal import AviaryClient
-internal import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import Ensembles
 internal import ServerHosts
 package import Specs
 internal import Storage
@@ -119,7 +119,9 @@ extension EnsembleFolder {
         -> Membership?
     {
         let session = EnsembleSession(
-            try ConnectString(of: record.servers + wanted.servers, in: wanted), operatorCredential)
+            EnsembleAccess(
+                try ConnectString(of: record.servers + wanted.servers, in: wanted),
+                operatorCredential, of: self))
         let members = await session.committed()
         await session.close()
         return members

@@ -1,5 +1,7 @@
 // How a change ends.
 
+package import Messages
+
 /// The result of a completed change.
 package struct ChangeReport: Sendable {
     /// The number of steps.
@@ -11,7 +13,7 @@ package struct ChangeReport: Sendable {
     /// What the test client measured during the change.
     package var probe: ProbeReport
     /// Why the change has failed although all steps are done; nil if it has succeeded.
-    package var failure: String?
+    package var failure: Message?
 }
 
 /// The error for an interrupted change; the ensemble is as healthy as between any two steps.

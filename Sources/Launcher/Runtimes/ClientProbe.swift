@@ -6,6 +6,7 @@ internal import AviaryRecords
 internal import EnsemblePlan
 internal import Ensembles
 import Formats
+import Reconciler
 internal import ServerProbes
 internal import Specs
 internal import Synchronization
@@ -112,15 +113,14 @@ struct ProbeTimeline {
 /// It has a thread of its own, because it must not measure the waits of the launcher.
 final class ClientProbe: Sendable {
     private static let pauseMilliseconds = 5
-    private static let timeout: Int32 = 6000
     private let state = Mutex(ProbeTimeline(at: MonotonicClock.seconds()))
     private let task: Mutex<Task<Void, Never>?> = Mutex(nil)
     private let thread = OwnThread("test client")
 
     /// Starts to write, with a credential that the ACL of the root znode may require.
-    init(_ addresses: ConnectString, _ credential: OperatorCredential?) {
+    init(_ access: EnsembleAccess) {
         let running = Task.detached(executorPreference: thread) { [self] in
-            while await write(addresses, credential) {}
+            while await write(VerifiedSession(access)) {}
         }
         task.withLock { $0 = running }
     }
@@ -132,12 +132,12 @@ final class ClientProbe: Sendable {
     func aviaryLeads() { state.withLock { $0.aviaryLeads(at: MonotonicClock.seconds()) } }
 
     /// Waits until a server has answered a write, or the time is over, or `isInterrupted`.
-    func awaitFirstAnswer(seconds: Double, unless isInterrupted: () -> Bool) {
+    func awaitFirstAnswer(seconds: Double, unless isInterrupted: () -> Bool) async {
         let end = MonotonicClock.seconds() + seconds
         while state.withLock({ $0.report.isUnanswered }), MonotonicClock.seconds() < end,
             !isInterrupted()
         {
-            MonotonicClock.sleep(milliseconds: ClientProbe.pauseMilliseconds)
+            await thread.sleep(milliseconds: ClientProbe.pauseMilliseconds)
         }
     }
 
@@ -150,15 +150,12 @@ final class ClientProbe: Sendable {
     }
 
     /// Writes until the session ends; returns whether to open another session.
-    private func write(
-        _ addresses: ConnectString, _ credential: OperatorCredential?
-    ) async -> Bool {
-        let session = VerifiedSession(addresses, credential, timeout: ClientProbe.timeout)
+    private func write(_ session: VerifiedSession) async -> Bool {
         var node: CreatedZnode?
         var client: ZooKeeperClient?
         do throws(ZooKeeperError) {
             let granted = try await session.connected(
-                patience: .milliseconds(Int64(ClientProbe.timeout)))
+                within: .seconds(6))
             client = granted
             node = try await granted.create(
                 "/aviary-probe-", data: [], mode: .ephemeralSequential)
@@ -175,10 +172,10 @@ final class ClientProbe: Sendable {
                 state.withLock { $0.failed(isSessionLost: isLost) }
                 if isLost || error.code.isRefusedLogin { break }
             }
-            await thread.pause(milliseconds: ClientProbe.pauseMilliseconds)
+            await thread.sleep(milliseconds: ClientProbe.pauseMilliseconds)
         }
         await session.close()
-        if node == nil { await thread.pause(milliseconds: ClientProbe.pauseMilliseconds) }
+        if node == nil { await thread.sleep(milliseconds: ClientProbe.pauseMilliseconds) }
         return !state.withLock { $0.isOver }
     }
 }

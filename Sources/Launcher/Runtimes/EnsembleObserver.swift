@@ -1,10 +1,10 @@
 // Observes the files, the processes, and the answers of the servers.
 
-internal import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
@@ -16,10 +16,10 @@ struct EnsembleObserver {
 
     /// Returns the present state of the servers.
     ///
-    /// `record` lists the servers that have files, and `wanted` has their desired settings. The
+    /// `record` lists the servers that have files, and `desired` has their desired settings. The
     /// addresses of members come from the committed configuration.
-    func look(
-        record: EnsembleSpec, wanted: EnsembleSpec, committed: Membership?, confirmed: Int64?
+    func observe(
+        record: EnsembleSpec, desired: EnsembleSpec, committed: Membership?
     ) -> EnsembleView {
         var places: [Int: Place] = [:]
         let given = folder.given(of: record)
@@ -27,12 +27,15 @@ struct EnsembleObserver {
             places[server.id] = Place(
                 ServerFolder(server, of: spec, in: folder.path, given: given))
         }
-        for server in wanted.servers { place(server, wanted) }
-        let merged = record.adoptingSettings(of: wanted)
+        for server in desired.servers { place(server, desired) }
+        let merged = record.adoptingSettings(of: desired)
         for server in merged.servers {
             place(server, merged)
-            let there = wanted.servers.first { $0.id == server.id }
-            if let there, Sites.site(of: server, in: merged) !== Sites.site(of: there, in: wanted) {
+            let there = desired.servers.first { $0.id == server.id }
+            if let there,
+                Sites.site(of: server, in: merged, folder: folder.path)
+                    !== Sites.site(of: there, in: desired, folder: folder.path)
+            {
                 places[server.id]?.movesTo = there.host
             }
         }
@@ -43,7 +46,7 @@ struct EnsembleObserver {
         let pids = all.map { $0.files.flatMap { ServerProcess($0).pid } }
         let answers = ServerAnswer.ask(zip(all, pids).map { $0.asked($1) })
         if committed == nil, let members = EnsembleObserver.members(all.map(\.id), answers) {
-            return look(record: record, wanted: wanted, committed: members, confirmed: confirmed)
+            return observe(record: record, desired: desired, committed: members)
         }
         let summaries = answers.map(\.summary)
         var view = EnsembleView(
@@ -56,7 +59,7 @@ struct EnsembleObserver {
                     server.isPaused = place.files?.isPaused ?? false
                 }
                 return server
-            }, confirmedVersion: confirmed)
+            })
         view.judge(all.map(\.place), summaries)
         return view
     }

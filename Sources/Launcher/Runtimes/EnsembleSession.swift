@@ -1,41 +1,40 @@
 // The operator's session: it reads the committed configuration and changes the members.
 
 internal import AviaryClient
-internal import Ensembles
 internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
+internal import Ensembles
+import Reconciler
 internal import ServerProbes
 
 /// A session that may change the members.
-final class EnsembleSession {
+final class EnsembleSession: AdminSession {
     /// The refusals in a row that show that every server refuses: each session begins at a random one.
     private static let refusalCountMax = 24
 
     private var session: VerifiedSession
-    private let addresses: ConnectString
-    private let credential: OperatorCredential?
+    private let access: EnsembleAccess
+    private(set) var confirmedVersion: Int64?
     private var refusalCount = 0
 
-    /// Whether all servers that answer refuse the launcher's login.
     var isLoginRefused: Bool { refusalCount >= EnsembleSession.refusalCountMax }
 
-    /// Forgets the refusals, because a server may have other settings now.
     func forgetRefusals() { refusalCount = 0 }
 
-    init(_ addresses: ConnectString, _ credential: OperatorCredential?) {
-        session = VerifiedSession(addresses, credential, timeout: 6000)
-        (self.addresses, self.credential) = (addresses, credential)
+    init(_ access: EnsembleAccess) {
+        session = VerifiedSession(access)
+        self.access = access
     }
 
     private func connected() async throws(ZooKeeperError) -> ZooKeeperClient {
-        try await session.connected(patience: .seconds(1))
+        try await session.connected(within: .seconds(1))
     }
 
-    /// Returns the committed configuration, as new as any acknowledged write; nil if no server can
-    /// report it.
-    func committed(mayMove: Bool = true) async -> Membership? {
+    func committed() async -> Membership? { await committed(mayMove: true) }
+
+    private func committed(mayMove: Bool) async -> Membership? {
         repeat {
             do throws(ZooKeeperError) {
                 let client = try await connected()
@@ -60,56 +59,45 @@ final class EnsembleSession {
     /// Moves to another server if this one can show old members; returns whether it has moved.
     private func leaveLeaderOfApache(_ client: ZooKeeperClient) async -> Bool {
         guard let server = client.current.server else { return false }
-        var others = addresses
-        others.servers.removeAll { $0 == server }
+        var others = access
+        others.addresses.servers.removeAll { $0 == server }
         let place = ServerPlace(host: server.host, port: server.port)
-        guard !others.servers.isEmpty, ServerPlace.summaries([place])[0].isLeaderOfApache
+        guard !others.addresses.servers.isEmpty, ServerPlace.summaries([place])[0].isLeaderOfApache
         else { return false }
         await session.close()
-        session = VerifiedSession(others, credential, timeout: 6000)
+        session = VerifiedSession(others)
         return true
     }
 
-    /// Changes the members, if the committed configuration still has this version.
-    func reconfigure(_ step: ChangeStep, version: Int64) async throws(ZooKeeperError) {
-        var joining: String?
-        var leaving: String?
-        var all: String?
+    func reconfigure(_ step: ChangeStep, version: Int64) async -> ErrorCode? {
         switch step {
         case .add(let member), .change(let member):
-            joining = "server.\(member.id)=\(member.description)"
-        case .remove(let id): leaving = "\(id)"
-        case .replaceAll(let members): all = members.lines.joined(separator: "\n")
+            await send(joining: "server.\(member.id)=\(member.description)", version: version)
+        case .remove(let id): await send(leaving: "\(id)", version: version)
+        case .replaceAll(let members): await send(all: members.lines, version: version)
         case .awaitQuorum, .start, .startJoiner, .awaitSync, .confirm, .stop, .retire, .restart,
             .handOver:
-            return
+            nil
         }
-        _ = try await connected().reconfigure(
-            joining: joining.map { ByteString($0) }, leaving: leaving.map { ByteString($0) },
-            members: all.map { ByteString($0) }, version: version)
     }
 
-    /// Asks the leader to let another server lead, with the present members or with others.
-    ///
-    /// - Returns: False if the leader does not support this.
-    func handOver(
-        to id: ServerID, members: Membership? = nil, version: Int64
-    ) async throws(ZooKeeperError) -> Bool {
-        let lines = (members?.lines ?? []) + ["leader=\(id)"]
+    func handOver(to id: ServerID, members: Membership?, version: Int64) async -> ErrorCode? {
+        await send(all: (members?.lines ?? []) + ["leader=\(id)"], version: version)
+    }
+
+    private func send(
+        joining: String? = nil, leaving: String? = nil, all: [String]? = nil, version: Int64
+    ) async -> ErrorCode? {
         do throws(ZooKeeperError) {
             _ = try await connected().reconfigure(
-                joining: nil, leaving: nil, members: ByteString(lines.joined(separator: "\n")),
-                version: version)
-            return true
-        } catch {
-            guard error.code == .badArguments else { throw error }
-            return false
-        }
+                joining: joining.map { ByteString($0) }, leaving: leaving.map { ByteString($0) },
+                members: all.map { ByteString($0.joined(separator: "\n")) }, version: version)
+            return nil
+        } catch { return error.code }
     }
 
-    /// Makes a normal write, which a quorum must acknowledge.
-    func confirm() async throws(ZooKeeperError) {
-        let client = try await connected()
+    func confirm(version: Int64?) async -> Bool {
+        guard let client = try? await connected() else { return false }
         do throws(ZooKeeperError) {
             let made = try await client.create(
                 "/aviary-confirm-", data: [], mode: .ephemeralSequential)
@@ -117,14 +105,11 @@ final class EnsembleSession {
         } catch {
             // Without permission to write at the root, the refusal is enough: it is logged as a
             // transaction, and a quorum acknowledges it before the client gets the answer.
-            guard error.code == .noAuth else { throw error }
+            guard error.code == .noAuth else { return false }
         }
+        confirmedVersion = version
+        return true
     }
 
     func close() async { await session.close() }
-}
-
-extension ErrorCode {
-    /// Whether the server ends a session because it requires another login than the client's.
-    var isRefusedLogin: Bool { self == .sessionClosedRequireAuth || self == .authFailed }
 }

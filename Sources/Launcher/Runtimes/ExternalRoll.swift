@@ -5,6 +5,7 @@ package import AviaryRecords
 internal import EnsemblePlan
 package import Ensembles
 package import Messages
+import Reconciler
 import ServerHosts
 package import ServerProbes
 package import Specs
@@ -69,7 +70,7 @@ package final class ExternalRoll {
     }
 
     /// Takes over how the change is interrupted and where it reports progress.
-    func prepare(_ settings: ChangeApplier.Settings) {
+    func prepare(_ settings: ChangeSettings) {
         isInterrupted = settings.isInterrupted
         tell = settings.tell
         specFile = settings.specFile
@@ -80,13 +81,13 @@ package final class ExternalRoll {
         let begun = MonotonicClock.seconds()
         var isSaid = false
         lock = try RollLock(spec, in: home, seconds: seconds) {
-            if isInterrupted() { throw ChangeApplier.Interruption() }
+            if isInterrupted() { throw ChangeFailure.interrupted }
             guard !isSaid, MonotonicClock.seconds() - begun > 0.5 else { return }
             isSaid = true
             tell(
                 .note(
                     "another roll of \(spec.name) still runs on this machine, or the last command "
-                        + "of an interrupted one: this roll waits until it ends"))
+                        ++ "of an interrupted one: this roll waits until it ends"))
         }
         try restarter.begin(self)
     }

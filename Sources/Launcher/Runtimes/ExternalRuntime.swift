@@ -8,6 +8,7 @@ internal import Configuration
 internal import EnsemblePlan
 internal import Ensembles
 import Messages
+import Reconciler
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
@@ -18,16 +19,15 @@ import SystemCalls
 /// The launcher only knows whether a server answers. If a joining server does not answer, the
 /// launcher prints how to start it, and waits. The operator stops a server that has left. In a roll
 /// the members stay the same, and a command or the operator restarts the servers.
-final class ExternalRuntime: ChangeRuntime {
-    let addresses: ConnectString
-    let credential: OperatorCredential?
+final class ExternalRuntime: ChangeRuntime, EnsembleStore {
+    let access: EnsembleAccess
     /// Whether every participant reports that it is an Aviary server.
     private(set) var canHandOver = false
-    private let wanted: EnsembleSpec
+    private let desired: EnsembleSpec
     private let goal: Membership
     private let roll: ExternalRoll?
     private let specFile: String
-    private let tell: (String) -> Void
+    private let tell: (Message) -> Void
     /// Joining servers that the launcher has asked the operator to start.
     private var asked: Set<ServerID> = []
     /// Since when a server of a roll has not answered, and whether the operator was told.
@@ -38,23 +38,27 @@ final class ExternalRuntime: ChangeRuntime {
     private var released: Set<ServerID> = []
 
     init(
-        _ wanted: EnsembleSpec, _ credential: OperatorCredential?,
+        _ desired: EnsembleSpec, _ credential: OperatorCredential?,
         rolling roll: ExternalRoll? = nil, spec specFile: String = "SPEC",
-        tell: @escaping (String) -> Void
+        tell: @escaping (Message) -> Void
     ) throws {
-        self.wanted = wanted
-        self.credential = credential
+        self.desired = desired
         self.roll = roll
         self.specFile = specFile
         self.tell = tell
-        goal = try wanted.membership()
+        goal = try desired.membership()
         let doors = roll?.doors.values.map { ServerAddress(host: $0.host, port: $0.port) } ?? []
-        addresses =
+        let addresses =
             doors.isEmpty
-            ? try ConnectString(of: wanted.servers, in: wanted) : ConnectString(servers: doors)
+            ? try ConnectString(of: desired.servers, in: desired) : ConnectString(servers: doors)
+        access = EnsembleAccess(addresses, credential, of: nil)
     }
 
-    var status: String { "aviary status \(specFile)" }
+    // The launcher keeps nothing about these servers, and the spec lists all members that stay.
+    var ensembleStore: any EnsembleStore { self }
+    func saveDesired() {}
+    func dropDesired() {}
+    func strangers(in committed: Membership) -> [ServerID] { [] }
 
     func begin() throws { try roll?.begin() }
     func end() { roll?.end() }
@@ -65,7 +69,7 @@ final class ExternalRuntime: ChangeRuntime {
         return LeadWatch(goal.members.map { place(of: $0) }, note)
     }
 
-    func look(committed: Membership?, confirmed: Int64?) -> EnsembleView {
+    func observe(committed: Membership?) -> EnsembleView {
         var all = Dictionary(uniqueKeysWithValues: goal.members.map { ($0.id, $0) })
         for member in committed?.members ?? [] {
             all[member.id] = member
@@ -102,7 +106,7 @@ final class ExternalRuntime: ChangeRuntime {
                     server.pending = roll.pending(member.id, running: summary.productText)
                 }
                 return server
-            }, confirmedVersion: confirmed)
+            })
         view.judge(places, summaries)
         return view
     }
@@ -122,7 +126,7 @@ final class ExternalRuntime: ChangeRuntime {
         silent[member.id] = (since, true)
         tell(
             "server \(member.id) does not answer at \(place(of: member).text). Start it: the change "
-                + "goes on when it has all data")
+                ++ "goes on when it has all data")
     }
 
     /// Returns the address at which a server is asked.
@@ -132,14 +136,14 @@ final class ExternalRuntime: ChangeRuntime {
     private func place(of member: Member) -> ServerPlace {
         if let door = roll?.doors[member.id.number] { return door }
         var member = member
-        let wanted = goal.member(member.id)
-        member.client = member.client ?? wanted?.client
+        let desired = goal.member(member.id)
+        member.client = member.client ?? desired?.client
         // A server's own configuration may have a wildcard there.
-        if member.quorum.isWildcard, let wanted { member.quorum.host = wanted.quorum.host }
+        if member.quorum.isWildcard, let desired { member.quorum.host = desired.quorum.host }
         return ServerPlace(member)
     }
 
-    func keep(_ view: EnsembleView) throws {
+    func record(_ view: EnsembleView) throws {
         try roll?.checkProducts()
         if roll != nil, let committed = view.committed { try checkMembers(committed) }
     }
@@ -161,52 +165,62 @@ final class ExternalRuntime: ChangeRuntime {
         let isHierarchical = goal.isHierarchical || committed.isHierarchical
         let isSame =
             goal.members.count == committed.members.count
-            && goal.members.allSatisfy { wanted in
-                committed.member(wanted.id).map { wanted.isLike($0) } ?? false
+            && goal.members.allSatisfy { desired in
+                committed.member(desired.id).map { desired.isLike($0) } ?? false
             }
             && (!isHierarchical
                 || goal.groups == committed.groups && goal.weights == committed.weights)
         guard !isSame else { return }
         throw LauncherError(
             .failed,
-            "the ensemble has other members than the spec, and a roll changes none. To see the "
-                + "difference: 'aviary plan \(specFile)'. To change the ensemble: 'aviary apply "
-                + "\(specFile)'. To change the spec: 'aviary import HOST:PORT --out \(specFile)'")
+            "the ensemble has other members than the spec, and a roll changes none. To see "
+                ++ "the difference: '\(run: .plan, specFile)'. To change the ensemble: "
+                ++ "'\(run: .apply, specFile)'. To change the spec: "
+                ++ "'\(run: .import, "HOST:PORT", "--out", specFile)'")
     }
 
-    func perform(_ step: ChangeStep, _ view: EnsembleView) throws -> Bool {
-        guard let committed = view.committed else { return false }
-        switch step {
-        case .startJoiner:
-            askForJoiners(committed, view)
-            return false
-        case .stop(let id):
-            tell("server \(id) has left the ensemble: you can stop it now")
-            released.insert(id)
-            return true
-        case .restart(let id):
-            guard let roll, let member = committed.member(id) else { return false }
-            try roll.restart(member, at: place(of: member), step, view)
-            return true
-        default: return false
-        }
+    func start(_ id: ServerID, joining: Membership?, _ view: EnsembleView) -> StepOutcome {
+        if let joining { askForJoiners(joining, view) }
+        return .waiting
     }
+
+    func stop(_ id: ServerID, _ view: EnsembleView) -> StepOutcome {
+        tell("server \(id) has left the ensemble: you can stop it now")
+        released.insert(id)
+        return .done
+    }
+
+    func restart(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
+        guard let roll, let member = view.committed?.member(id) else { return .waiting }
+        try roll.restart(member, at: place(of: member), .restart(id), view)
+        return .done
+    }
+
+    func retire(_ id: ServerID, _ view: EnsembleView) -> StepOutcome { .waiting }
+
+    func rollBack(_ id: ServerID) -> RollBack? { nil }
 
     /// Prints how to start the joining servers that do not answer.
     ///
     /// It prints all of them at once, so that the operator can start them together.
     private func askForJoiners(_ committed: Membership, _ view: EnsembleView) {
-        for server in wanted.servers {
+        for server in desired.servers {
             let id = ServerID(Int64(server.id))
             guard committed.member(id) == nil, !view.isRunning(id), asked.insert(id).inserted
             else { continue }
             let lines = ServerFolder.lines(toJoin: committed, server)
             tell(
                 "start server \(id) now, with reconfigEnabled=true, standaloneEnabled=false and "
-                    + "these members (it joins as an observer):\n"
-                    + lines.map { "  \($0)" }.joined(separator: "\n"))
+                    ++ "these members (it joins as an observer):\n  \(lines.joined(separator: "\n  "))"
+            )
         }
     }
+}
+
+extension ExternalRuntime: ChangeAdvice {
+    var status: Message { "\(run: .status, specFile)" }
+    var loginAdvice: Message { "the same again, after you restarted the servers without that key" }
+    var leftover: Message { "" }
 
     func missing(_ id: ServerID, _ limit: String) -> LauncherError {
         let (place, remedy) = standing(of: id)
@@ -214,23 +228,22 @@ final class ExternalRuntime: ChangeRuntime {
         return LauncherError(
             .failed,
             "server \(id)\(place) is not up to date \(limit). Nothing more is changed. "
-                + "\(remedy.prefix(1).uppercased())\(remedy.dropFirst()). To continue, type the "
-                + "same again"
+                ++ "\(remedy). To continue, type the same again"
         )
     }
 
-    func standing(of id: ServerID) -> (place: String, remedy: String) {
+    func standing(of id: ServerID) -> (address: String, advice: Message) {
         let place = (known[id] ?? goal.member(id)).map { self.place(of: $0) }
-        let remedy: String
+        let remedy: Message
         switch place.flatMap({ ServerPlace.ask("srvr", [$0])[0] }).map({ ServerSummary($0) }) {
         case nil where asked.contains(id):
-            remedy = "it does not answer there: start it with the members shown above"
+            remedy = "It does not answer there: start it with the members shown above"
         case nil:
             remedy =
-                "it does not answer there: start it, and add srvr to its 4lw.commands.whitelist"
+                "It does not answer there: start it, and add srvr to its 4lw.commands.whitelist"
         case let summary? where summary.mode == nil:
-            remedy = "it runs, but has no leader: its log says why"
-        case _?: remedy = "it is still catching up: give it more time with --timeout"
+            remedy = "It runs, but has no leader: its log says why"
+        case _?: remedy = "It is still catching up: give it more time with --timeout"
         }
         return (place.map { " at \($0.text)" } ?? "", remedy)
     }
@@ -248,9 +261,9 @@ final class ExternalRuntime: ChangeRuntime {
         return LauncherError(.failed, text)
     }
 
-    func advice(about step: ChangeStep) -> String {
-        "aviary status \(specFile); the log of a server says why it does not follow. To continue: "
-            + (roll?.resume.command() ?? "type the same again")
+    func advice(about step: ChangeStep) -> Message {
+        "\(run: .status, specFile); the log of a server says why it does not follow. To "
+            ++ "continue: \(roll.map { "\($0.resume)" as Message } ?? "type the same again")"
     }
 }
 

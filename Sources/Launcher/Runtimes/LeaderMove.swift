@@ -4,8 +4,9 @@ internal import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
 internal import EnsemblePlan
-package import Ensembles
+import Ensembles
 import Messages
+package import Reconciler
 import ServerHosts
 internal import ServerProbes
 package import Specs
@@ -32,40 +33,18 @@ package final class LeaderMove {
 
     private let runtime: any ChangeRuntime
     private let spec: EnsembleSpec
-    private let settings: ChangeApplier.Settings
+    private let settings: ChangeSettings
     /// Nil if another tool runs the servers: then the launcher keeps nothing about the ensemble.
     private let folder: EnsembleFolder?
     private let session: EnsembleSession
+    private let thread = OwnThread("leader move")
 
-    /// Creates a leader move in the ensemble in `folder`, whose servers the launcher runs.
-    package convenience init(
-        _ folder: EnsembleFolder, binary: String, _ settings: ChangeApplier.Settings
-    ) throws {
-        let spec = try DesiredState(folder).spec
-        self.init(
-            try ManagedRuntime(folder, to: spec, binary: binary), spec, settings, in: folder)
-    }
-
-    /// Creates a leader move in an ensemble whose servers another tool starts and stops.
-    package convenience init(
-        external spec: EnsembleSpec, authentication: String?, _ settings: ChangeApplier.Settings
-    ) throws {
-        let credential = authentication.map { OperatorCredential(authentication: $0) }
-        let runtime = try ExternalRuntime(spec, credential, spec: settings.specFile) {
-            settings.tell(.note($0))
-        }
-        self.init(runtime, spec, settings, in: nil)
-    }
-
-    private init(
-        _ runtime: any ChangeRuntime, _ spec: EnsembleSpec, _ settings: ChangeApplier.Settings,
-        in folder: EnsembleFolder?
-    ) {
-        self.runtime = runtime
+    package init(_ target: ChangeTarget, _ spec: EnsembleSpec, _ settings: ChangeSettings) throws {
+        runtime = try target.runtime(to: spec, settings)
         self.spec = spec
         self.settings = settings
-        self.folder = folder
-        session = EnsembleSession(runtime.addresses, runtime.credential)
+        folder = if case .hosted(let folder, _, _) = target { folder } else { nil }
+        session = EnsembleSession(runtime.access)
     }
 
     /// Moves leadership to the server with this id.
@@ -74,7 +53,7 @@ package final class LeaderMove {
         defer { _ = lock }
         let id = ServerID(Int64(number))
         do {
-            let report = try await move(to: id)
+            let report = try await withTaskExecutorPreference(thread) { try await move(to: id) }
             await session.close()
             return report
         } catch {
@@ -89,7 +68,7 @@ package final class LeaderMove {
             throw LauncherError(
                 .misused,
                 "server \(id) has no vote in \(spec.name), so it cannot lead. To see which "
-                    + "servers can: \(runtime.status)")
+                    ++ "servers can: \(runtime.status)")
         }
         if view.leader == id {
             let probe = folder == nil ? try await giveVotesBack(committed) : ProbeReport()
@@ -99,9 +78,10 @@ package final class LeaderMove {
             throw runtime.loginRefused("server \(id) cannot take the lead")
         }
         view = try await wait(id) { $0.isSynced(id) && $0.leader != nil }
-        let probe = ClientProbe(runtime.addresses, runtime.credential)
+        let probe = ClientProbe(runtime.access)
         // To measure the pause, the test client needs a session that exists before the move.
-        probe.awaitFirstAnswer(seconds: min(settings.patience, 10), unless: settings.isInterrupted)
+        await probe.awaitFirstAnswer(
+            seconds: min(settings.timeout, 10), unless: settings.isInterrupted)
         do {
             if runtime.canHandOver, let count = try await ask(id) {
                 return LeaderMoveReport(
@@ -120,42 +100,32 @@ package final class LeaderMove {
     /// - Returns: How many times the leader changed; nil if the leader does not support hand-overs.
     private func ask(_ id: ServerID) async throws -> Int? {
         var count = 0
-        let begun = MonotonicClock.seconds()
-        while MonotonicClock.seconds() - begun < settings.patience,
+        let begun = thread.now
+        while thread.now - begun < settings.timeout,
             count < LeaderMove.attemptCountMax
         {
-            let view = await look()
+            let view = await observe()
             guard let leader = view.leader, let committed = view.committed else {
-                MonotonicClock.sleep(milliseconds: 20)
+                await thread.sleep(milliseconds: 20)
                 continue
             }
             if leader == id { return count }
-            do throws(ZooKeeperError) {
-                guard try await session.handOver(to: id, version: committed.version) else {
-                    if folder == nil { return nil }
-                    throw ZooKeeperError(.unimplemented)
-                }
-                count += 1
-            } catch {
-                switch error.code {
-                case .badArguments:
-                    throw LauncherError(
-                        .failed,
-                        "server \(leader) refuses to hand over to server \(id), and still leads. "
-                            + "Its log says why. Type: \(runtime.status)")
-                case .noAuth, .reconfigDisabled, .unimplemented:
-                    throw runtime.refused(error.code, .confirm)
-                case .newConfigNoQuorum: MonotonicClock.sleep(milliseconds: 50)
-                default: break
-                }
+            switch await session.handOver(to: id, members: nil, version: committed.version) {
+            case nil: count += 1
+            case .badArguments? where folder == nil: return nil
+            case .badArguments?: throw runtime.refused(.unimplemented, .confirm)
+            case let code? where [.noAuth, .reconfigDisabled, .unimplemented].contains(code):
+                throw runtime.refused(code, .confirm)
+            case .newConfigNoQuorum?: await thread.sleep(milliseconds: 50)
+            default: break
             }
             _ = try? await wait(id, seconds: 2) { $0.leader == id }
         }
-        if await look().leader == id { return count }
+        if await observe().leader == id { return count }
         throw LauncherError(
             .failed,
             "server \(id) does not lead yet: it is too far behind the leader. Type: "
-                + "\(runtime.status), and then the same again")
+                ++ "\(runtime.status), and then the same again")
     }
 
     /// Makes the leader an observer and then a participant again, at most once for each
@@ -168,7 +138,7 @@ package final class LeaderMove {
         settings.tell(
             .note(
                 "Apache ZooKeeper has no command for this: the leader is made an observer for a "
-                    + "moment, until server \(id) leads"))
+                    ++ "moment, until server \(id) leads"))
         var settings = settings
         settings.successor = id
         var leader = view.leader
@@ -208,26 +178,26 @@ package final class LeaderMove {
     /// A server that has just got its vote back needs a moment for both.
     private func settle() async throws -> EnsembleView {
         let goal = ChangeGoal(members: try spec.membership())
-        let begun = MonotonicClock.seconds()
+        let begun = thread.now
         while true {
-            let view = await look()
-            let isLate = MonotonicClock.seconds() - begun > settings.patience
+            let view = await observe()
+            let isLate = thread.now - begun > settings.timeout
             switch ChangePlanner.decide(view, goal) {
             case .done: return view
             case .step(.awaitQuorum) where !isLate, .step(.awaitSync) where !isLate:
-                MonotonicClock.sleep(milliseconds: 20)
+                await thread.sleep(milliseconds: 20)
             case .step, .blocked:
                 throw LauncherError(
                     .failed,
-                    "\(spec.name) does not match its spec. First type: aviary apply "
-                        + "\(settings.specFile)"
+                    "\(spec.name) does not match its spec. First type: "
+                        ++ "\(run: .apply, settings.specFile)"
                 )
             }
         }
     }
 
     /// Gives every server the role that the spec says; an interruption does not stop this.
-    private func restore(_ settings: ChangeApplier.Settings) async throws -> ProbeReport {
+    private func restore(_ settings: ChangeSettings) async throws -> ProbeReport {
         var settings = settings
         settings.isInterrupted = { false }
         return try await ChangeApplier(runtime, to: spec, settings).apply().probe
@@ -268,36 +238,37 @@ package final class LeaderMove {
         return LauncherError(
             .failed,
             "\(leader)server \(id)\(place) is not up to date \(limit). "
-                + "\(remedy.prefix(1).uppercased())\(remedy.dropFirst()); then the same again: "
-                + "aviary leader move \(id)\(folder == nil ? " \(settings.specFile)" : "")")
+                ++ "\(remedy); then the same again: "
+                ++ "\(run: .leaderMove, id, folder == nil ? settings.specFile : "")")
     }
 
-    // MARK: Looking
+    // MARK: Observing
 
-    private func look() async -> EnsembleView {
-        runtime.look(committed: await session.committed(), confirmed: nil)
+    private func observe() async -> EnsembleView {
+        await runtime.observe(committed: await session.committed())
     }
 
     private func wait(
         _ id: ServerID, seconds: Double? = nil, _ isMet: (EnsembleView) -> Bool
     ) async throws -> EnsembleView {
-        let begun = MonotonicClock.seconds()
-        let limit = seconds ?? settings.patience
+        let begun = thread.now
+        let limit = seconds ?? settings.timeout
         while true {
-            let view = await look()
+            let view = await observe()
             if isMet(view) { return view }
             if view.leader != nil, session.isLoginRefused {
                 throw runtime.loginRefused("server \(id) cannot take the lead")
             }
-            guard MonotonicClock.seconds() - begun < limit else {
+            guard thread.now - begun < limit else {
                 guard view.leader != nil else {
                     throw LauncherError(
                         .unreachable,
-                        "\(spec.name) has no leader. Type: \(runtime.advice(about: .awaitQuorum))")
+                        "\(spec.name) has no leader. Type: "
+                            ++ "\(runtime.advice(about: .awaitQuorum))")
                 }
                 throw late(id, view, "after \(Int(limit)) s")
             }
-            MonotonicClock.sleep(milliseconds: 20)
+            await thread.sleep(milliseconds: 20)
         }
     }
 }

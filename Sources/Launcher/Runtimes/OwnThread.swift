@@ -5,13 +5,15 @@
 // second each time.
 
 internal import Dispatch
+import Reconciler
+import SystemCalls
 
-/// A thread that runs only the tasks that prefer it.
-final class OwnThread: TaskExecutor {
+/// A thread that runs only the tasks that prefer it, and is their clock.
+package final class OwnThread: TaskExecutor, LauncherClock {
     private static let key = DispatchSpecificKey<String>()
     private let queue: DispatchQueue
 
-    init(_ name: String) {
+    package init(_ name: String) {
         // A serial queue gets a thread at once, even if all those of the global queues are busy.
         queue = DispatchQueue(label: name)
         queue.setSpecific(key: OwnThread.key, value: name)
@@ -20,16 +22,18 @@ final class OwnThread: TaskExecutor {
     /// The name of the thread that runs the caller; nil for all other threads.
     static var current: String? { DispatchQueue.getSpecific(key: key) }
 
-    func enqueue(_ job: consuming ExecutorJob) {
+    package func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
         queue.async { [self] in unsafe job.runSynchronously(on: asUnownedTaskExecutor()) }
     }
+
+    package var now: Double { MonotonicClock.seconds() }
 
     /// Runs blocking work.
     func run(_ work: @escaping @Sendable () -> Void) { queue.async(execute: work) }
 
     /// Lets the calling task wait, without a thread of the global queues.
-    func pause(milliseconds: Int) async {
+    package func sleep(milliseconds: Int) async {
         await withCheckedContinuation { continuation in
             queue.asyncAfter(deadline: .now() + .milliseconds(milliseconds)) {
                 continuation.resume()

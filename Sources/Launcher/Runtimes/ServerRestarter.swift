@@ -3,6 +3,7 @@
 package import AviaryRecords
 internal import EnsemblePlan
 internal import Messages
+import Reconciler
 internal import ServerHosts
 package import ServerProbes
 internal import SystemCalls
@@ -63,9 +64,9 @@ package struct RollTurn {
 
     /// Shows a request, and waits without a timeout until the server has restarted and `isDone`.
     package func awaitOperator(_ request: String, until isDone: () -> Bool = { true }) throws {
-        roll.tell(.note(request))
+        roll.tell(.note(Message(request)))
         while !watch.hasSeenRestart || !isDone() {
-            if roll.isInterrupted() { throw ChangeApplier.Interruption() }
+            if roll.isInterrupted() { throw ChangeFailure.interrupted }
             tick()
             MonotonicClock.sleep(milliseconds: 20)
         }
@@ -87,7 +88,7 @@ package struct RollTurn {
             // The restart is seen a moment later. Until then, this server would be named as one
             // that must still be restarted.
             if roll.isInterrupted(), MonotonicClock.seconds() - begun > 2 {
-                throw ChangeApplier.Interruption()
+                throw ChangeFailure.interrupted
             }
             tick()
             MonotonicClock.sleep(milliseconds: 10)

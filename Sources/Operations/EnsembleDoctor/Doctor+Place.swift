@@ -48,18 +48,14 @@ extension Doctor {
         }
         if !server.isRunning {
             findings += server.takenPorts.map { taken -> Finding in
-                // The holder's text has this form: "server 1 of beta: 'aviary down --ensemble beta'
-                // stops it".
-                let holder = taken.holder?.split(separator: "'").map(String.init) ?? []
-                let owner = holder.first.map { $0.prefix { $0 != ":" } } ?? "another program"
+                let owner = taken.holder?.name ?? "another program"
                 return Finding(
                     "port-taken", .error, server: server.id,
                     "port \(taken.port), the \(taken.name) port of server \(server.id), is taken "
                         + "by \(owner)",
-                    remedy: holder.count > 1
-                        ? Message(holder[1])
-                        : "ss -tanp sport = :\(taken.port)   # shows the program; stop it, or "
-                        ++ "choose another port")
+                    remedy: taken.holder.map { "\($0.remedy)" }
+                        ?? ("ss -tanp sport = :\(taken.port)   # shows the program; stop it, or "
+                            ++ "choose another port"))
             }
         }
         return findings

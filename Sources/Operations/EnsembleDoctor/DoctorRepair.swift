@@ -37,7 +37,7 @@ extension ManagedEnsemble {
         case .start(let id): _ = try start(id)
         case .resume(let id):
             guard let server = servers.first(where: { $0.server.id == id }) else { return }
-            try ServerProcess(server).signal(Signal.resume.number)
+            try ServerProcess(server).signal(.resume)
         case .makePrivate(let path):
             do { try Files.setMode(0o600, of: path) } catch {
                 throw StorageError(.permission, "its permissions cannot be changed", path: path)

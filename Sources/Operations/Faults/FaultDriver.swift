@@ -112,7 +112,7 @@ struct FaultDriver {
 
     private func send(_ signal: Signal, _ id: Int) {
         let server = ensemble.servers.first { $0.server.id == id }
-        if let server { _ = try? ServerProcess(server).signal(signal.number) }
+        if let server { _ = try? ServerProcess(server).signal(signal) }
     }
 
     private mutating func note(_ text: Message) {

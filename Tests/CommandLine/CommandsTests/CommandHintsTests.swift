@@ -1,23 +1,21 @@
+import Messages
 import Testing
 
 @testable import Commands
 
-/// In a message about an ensemble that is not the current one, every command names the ensemble.
-@Test(arguments: [
-    ("'aviary plan' shows what is left", "'aviary plan -e b' shows what is left"),
-    ("Type: aviary status, and aviary logs 1", "Type: aviary status -e b, and aviary logs -e b 1"),
-    ("Start it: aviary up --ensemble b", "Start it: aviary up --ensemble b"),
-    ("aviary leader move 2", "aviary leader move -e b 2"),
-    ("To continue: aviary apply.", "To continue: aviary apply -e b."),
-    (
-        "aviary apply /x/spec.yaml. Or: aviary apply SPEC",
-        "aviary apply /x/spec.yaml. Or: aviary apply SPEC"
-    ),
-    ("aviary starts it again in 1 s; aviary ls", "aviary starts it again in 1 s; aviary ls"),
-    ("/opt/aviary plan and xaviary plan", "/opt/aviary plan and xaviary plan"),
-    ("nothing of ours", "nothing of ours"),
-])
-func `commands in messages name another ensemble than the current one`(text: String, named: String)
-{
-    #expect(CommandHints.named(text, "b") == named)
+private let samples: [(Message, String)] = [
+    ("'\(run: .plan)' shows what is left", "'aviary plan -e b' shows what is left"),
+    ("\(run: .status), and \(run: .logs, 1)", "aviary status -e b, and aviary logs -e b 1"),
+    ("\(run: .up, "--ensemble", "c")", "aviary up --ensemble c"),
+    ("\(run: .leaderMove, 2)", "aviary leader move -e b 2"),
+    ("\(run: .apply, "/x/spec.yaml")", "aviary apply /x/spec.yaml"),
+    ("\(run: .apply, "SPEC")", "aviary apply SPEC"),
+    ("\(run: .ls)", "aviary ls"),
+    ("a znode with the data 'aviary plan'", "a znode with the data 'aviary plan'"),
+    ("failed: \(LauncherError("Type: \(run: .down)"))", "failed: Type: aviary down -e b"),
+]
+
+@Test(arguments: samples)
+func `remedies name another ensemble than the current one`(message: Message, text: String) {
+    #expect(CommandHints.text(message, naming: "b") == text)
 }

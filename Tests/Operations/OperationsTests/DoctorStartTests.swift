@@ -21,7 +21,7 @@ private func findings(_ change: (inout DoctorFacts) -> Void) -> [Finding] {
         facts.servers[0].takenPorts = [
             ServerFacts.TakenPort(
                 name: "client", port: 2181,
-                holder: "server 3 of beta: 'aviary down --ensemble beta' stops it")
+                holder: PortHolder(server: 3, of: "beta"))
         ]
     }
     let port = try #require(found.first { $0.code == "port-taken" })

@@ -91,7 +91,7 @@ import Testing
     @Test(.enabled(if: FileManager.default.fileExists(atPath: "/proc/self/stat")))
     func `running scripts are found`() {
         let script = "while :; do sleep 0.1; done"
-        let (pid, _) = LocalProcess.spawn("/bin/sh", ["-c", script], adding: [], [])
+        let pid = try Processes.spawn("/bin/sh", ["-c", script], [])
         defer { kill(pid, SIGKILL) }
         let found = RunningScript.all.first { $0.process.pid == pid }
         #expect(found?.process.words.last == script)

@@ -3,6 +3,7 @@ import EnsemblePlan
 import Ensembles
 import Formats
 import Messages
+import Reconciler
 import Runtimes
 import ServerHosts
 import ServerProbes
@@ -61,7 +62,7 @@ struct ChangeOptions: ParsableArguments {
         let name = found.folder.name
         throw LauncherError(
             .unreachable,
-            "\(name) is stopped. Start it: aviary up --ensemble \(name)")
+            "\(name) is stopped. Start it: \(run: .up, "--ensemble", name)")
     }
 
     /// Refuses --credential for an ensemble that aviary started.
@@ -120,20 +121,20 @@ struct ChangeOptions: ParsableArguments {
             },
             interrupted: {
                 "interrupted between two steps. To continue: '\(source.resume)'"
-                    + source.abandonment
+                    ++ source.abandonment
             })
     }
 
     /// Carries out a change; the caller supplies the final messages, and JSON fields of its own.
     func apply(
-        _ make: (ChangeApplier.Settings) throws -> ChangeApplier, name: String,
+        _ make: (ChangeSettings) throws -> ChangeApplier, name: String,
         done: (ChangeReport) -> String, fields: (ChangeReport) -> [JSONValue.Field] = { _ in [] },
-        interrupted text: () -> String
+        interrupted text: () -> Message
     ) async throws {
         let interruption = Interruption()
         let progress = ChangeProgressView()
-        var settings = ChangeApplier.Settings()
-        settings.patience = timeout
+        var settings = ChangeSettings()
+        settings.timeout = timeout
         settings.isOutageAccepted = acceptOutage
         settings.isInterrupted = { interruption.hasCome }
         settings.tell = { progress.show($0) }
@@ -209,6 +210,7 @@ final class ChangeProgressView {
         case .awaiting(let step, let lag):
             progress.update(ChangeProgressView.awaited(step, lag: lag))
         case .ended: progress.finish()
+        case .handOverRefused: break
         case .note(let text):
             progress.finish()
             Program.note(text)
@@ -260,13 +262,14 @@ extension ManagedEnsemble {
         if folder.isCredentialLost {
             Program.note(
                 "the operator's credential of \(folder.name) is lost, so no command can change the "
-                    + "members. '\(folder.credentialRemedy)' creates a new one and restarts every "
-                    + "server with it")
+                    ++ "members. '\(folder.credentialRemedy)' creates a new one and restarts every "
+                    ++ "server with it")
         }
         guard !isChanging, folder.hasOpenChange else { return }
         Program.note(
-            "a change of \(folder.name) is not complete: 'aviary plan' shows the open steps, "
-                + "'aviary apply' continues it, and 'aviary apply --abandon' gives it up")
+            "a change of \(folder.name) is not complete: '\(run: .plan)' shows the open "
+                ++ "steps, '\(run: .apply)' continues it, and '\(run: .apply, "--abandon")' gives "
+                ++ "it up")
     }
 }
 

@@ -1,22 +1,20 @@
 import Ensembles
+import Messages
 import Synchronization
 
-/// Adds the ensemble's name to the commands in messages.
+/// Turns remedies into commands that the user can type.
 ///
-/// Messages are written for the current ensemble. If a verb is about another one, each command must
-/// name it.
+/// If this run is not about the current ensemble, each command must name the ensemble.
 enum CommandHints {
     /// The ensemble that this run is about; nil if it is the current one.
     private static let subject = Mutex<String?>(nil)
 
-    /// Verbs that take the name of an ensemble.
-    private static let verbs: Set<String> = [
-        "add", "apply", "cli", "console",
-        "doctor", "down", "kill", "leader", "logs", "pause", "plan",
-        "recover", "remove",
-        "replace", "restart", "resume", "roll", "scale", "spec", "start", "status", "stop", "top",
-        "up",
-        "wait",
+    /// The subcommands that would mean the current ensemble without `-e`.
+    private static let ofOneEnsemble: Set<Remedy.Subcommand> = [
+        .add, .apply, .cli, .console, .doctor, .down, .kill, .leader, .leaderMove, .logs, .pause,
+        .plan, .recover, .remove, .replace, .restart, .resume, .roll, .scale, .spec, .start,
+        .status,
+        .stop, .top, .up, .wait,
     ]
 
     /// Records that this run is about the ensemble `name` in `home`.
@@ -25,35 +23,19 @@ enum CommandHints {
         subject.withLock { $0 = isCurrent ? nil : name }
     }
 
-    /// Returns the message with the ensemble's name in its commands, unless it is the current one.
-    static func named(_ text: String) -> String {
-        guard let name = subject.withLock({ $0 }) else { return text }
-        return named(text, name)
+    static func text(_ message: Message) -> String {
+        text(message, naming: subject.withLock { $0 })
     }
 
-    static func named(_ text: String, _ name: String) -> String {
-        var parts = text.split(separator: "aviary ", omittingEmptySubsequences: false).map(
-            String.init)
-        for place in parts.indices.dropFirst() {
-            // Skip a path that ends in "aviary": it is not a command.
-            if let last = parts[place - 1].last, !" '`(\n".contains(last) { continue }
-            let command = parts[place].prefix { !"'`\n;,".contains($0) }
-            var words = command.split(separator: " ", omittingEmptySubsequences: false)
-            guard let verb = words.first, verbs.contains(trimmed(verb)) else { continue }
-            let isNamed = words.contains { ["-e", "--ensemble"].contains($0) }
+    static func text(_ message: Message, naming ensemble: String?) -> String {
+        message.text { remedy in
+            let words = remedy.arguments.flatMap { $0.split(separator: " ") }
             // A spec names its ensemble.
-            let hasSpec = words.dropFirst().first.map { $0.contains("/") || $0.hasPrefix("SPEC") }
-            if isNamed || hasSpec == true { continue }
-            let isTwoWords = verb == "leader" && words.count > 1 && words[1] == "move"
-            let end = isTwoWords ? 1 : 0
-            let stop = words[end].hasSuffix(".") ? "." : ""
-            words[end] = "\(trimmed(words[end])) -e \(name)\(stop)"[...]
-            parts[place] = words.joined(separator: " ") + parts[place].dropFirst(command.count)
+            let hasSpec = words.first.map { $0.contains("/") || $0.hasPrefix("SPEC") } ?? false
+            guard let ensemble, ofOneEnsemble.contains(remedy.subcommand), !hasSpec,
+                !words.contains("-e"), !words.contains("--ensemble")
+            else { return remedy.command() }
+            return remedy.command(options: ["-e", ensemble])
         }
-        return parts.joined(separator: "aviary ")
-    }
-
-    private static func trimmed(_ word: Substring) -> String {
-        String(word.hasSuffix(".") ? word.dropLast() : word)
     }
 }

@@ -1,6 +1,7 @@
 import Configuration
 import Ensembles
 import Messages
+import Reconciler
 import Runtimes
 import Specs
 import Storage
@@ -30,7 +31,7 @@ struct DesiredStateSource {
     /// Whether this continues an interrupted change, which may have changed the clients' addresses.
     private(set) var isContinued = false
     /// The command that restores what the change costs; shown after the change.
-    var wayBack: String?
+    var wayBack: Message?
 
     /// Creates the desired state of an ensemble of this machine.
     init(_ wanted: EnsembleSpec, in folder: EnsembleFolder, holding lock: HeldChangeLock? = nil) {
@@ -67,13 +68,15 @@ struct DesiredStateSource {
             guard let file = ChangePlanFile(text) else {
                 throw LauncherError(
                     .wrong,
-                    "\(path) is a damaged plan; 'aviary plan SPEC --out \(path)' writes a new one")
+                    "\(path) is a damaged plan; '\(run: .plan, "SPEC", "--out", path)' "
+                        ++ "writes a new one")
             }
             if let name = options.ensemble.name, name != file.ensemble {
                 throw LauncherError(
                     .misused,
-                    "\(path) is a plan for ensemble \(file.ensemble), not for \(name). Make a new "
-                        + "one: 'aviary plan SPEC --ensemble \(name) --out FILE'")
+                    "\(path) is a plan for ensemble \(file.ensemble), not for \(name). "
+                        ++ "Make a new one: "
+                        ++ "'\(run: .plan, "SPEC", "--ensemble", name, "--out", "FILE")'")
             }
             let folder = try home.find(file.ensemble)
             CommandHints.concern(folder.name, in: home)
@@ -116,16 +119,17 @@ struct DesiredStateSource {
     }
 
     /// Returns the applier that carries out the change.
-    func applier(_ settings: ChangeApplier.Settings) throws -> ChangeApplier {
+    func applier(_ settings: ChangeSettings) throws -> ChangeApplier {
         var settings = settings
         switch ensemble {
         case .local(let folder):
             settings.specFile = spec ?? "SPEC"
             return try ChangeApplier(
-                folder, to: wanted, binary: Program.path, settings, holding: lock)
+                .hosted(folder, binary: Program.path, lock: lock), to: wanted, settings)
         case .external(let authentication, let path, _):
             settings.specFile = path
-            return try ChangeApplier(externalTo: wanted, authentication: authentication, settings)
+            return try ChangeApplier(
+                .external(authentication: authentication, roll: nil), to: wanted, settings)
         }
     }
 
@@ -157,16 +161,18 @@ struct DesiredStateSource {
     }
 
     /// The command that continues an interrupted change.
-    var resume: String {
+    var resume: Message {
         switch ensemble {
-        case .local(let folder): "aviary apply --ensemble \(folder.name)"
+        case .local(let folder): "\(run: .apply, "--ensemble", folder.name)"
         case .external(_, let spec, let credential):
-            "aviary apply \(spec)" + (credential.map { " --credential \($0)" } ?? "")
+            "\(Remedy(.apply, [spec] + (credential.map { ["--credential", $0] } ?? [])))"
         }
     }
 
     /// A sentence on how to give up the change; empty if the launcher keeps no record of it.
-    var abandonment: String { isLocal ? ". To give the change up: '\(resume) --abandon'" : "" }
+    var abandonment: Message {
+        isLocal ? ". To give the change up: '\(run: .apply, "--ensemble", name, "--abandon")'" : ""
+    }
 
     /// The client addresses of the servers on record.
     var clients: [String] {
@@ -202,14 +208,15 @@ struct DesiredStateSource {
     }
 
     /// The advice if there is no leader.
-    var remedy: String {
+    var remedy: Message {
         switch ensemble {
         case .local(let folder):
-            "'aviary status' shows which servers are missing, and 'aviary up --ensemble "
-                + "\(folder.name)' starts them"
+            "'\(run: .status)' shows which servers are missing, and "
+                ++ "'\(run: .up, "--ensemble", folder.name)' starts them"
         case .external(_, let spec, _):
             "start a majority of its servers, and check the client addresses in the spec "
-                + "(host, clientHost, and the port client); 'aviary status \(spec)' shows which answer"
+                ++ "(host, clientHost, and the port client); '\(run: .status, spec)' shows which "
+                ++ "answer"
         }
     }
 }
@@ -221,7 +228,8 @@ extension EnsembleHome {
             guard error.code == .unreachable else { throw error }
             throw LauncherError(
                 .unreachable,
-                "there is no ensemble \(name) yet. To start it with this spec: aviary up \(spec)")
+                "there is no ensemble \(name) yet. To start it with this spec: "
+                    ++ "\(run: .up, spec)")
         }
     }
 }

@@ -49,8 +49,8 @@ struct EnsembleOptions: ParsableArguments {
         guard let spec = try folder.load() else {
             throw LauncherError(
                 .unreachable,
-                "the ensemble \(folder.name) no longer exists in \(folder.path). 'aviary ls' lists "
-                    + "all ensembles")
+                "the ensemble \(folder.name) no longer exists in \(folder.path). "
+                    ++ "'\(run: .ls)' lists all ensembles")
         }
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)
     }

@@ -1,14 +1,7 @@
-import ServerDriver
 import Dispatch
+import ServerDriver
 import Synchronization
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// Turns Ctrl-C, SIGTERM and the end of the terminal into a condition that loops can check.
 ///
@@ -20,9 +13,10 @@ final class Interruption {
     /// Takes over the signals: from now on they do not end the program by themselves.
     init() {
         // 'nohup aviary up &' must continue without its terminal.
-        let numbers = Interruption.isDetached ? [SIGINT, SIGTERM] : [SIGINT, SIGTERM, SIGHUP]
-        sources = SignalSources.start(numbers) { [arrivals] number in
-            arrivals.note(isFromPerson: number != SIGHUP)
+        let signals: [Signal] =
+            [.interrupt, .terminate] + (Interruption.isDetached ? [] : [.hangUp])
+        sources = SignalSources.start(signals.map(\.number)) { [arrivals] number in
+            arrivals.note(isFromPerson: number != Signal.hangUp.number)
         }
     }
 
@@ -30,27 +24,8 @@ final class Interruption {
         for source in sources { source.cancel() }
     }
 
-    /// The signals that this program was started to ignore.
-    ///
-    /// `nohup` does that for the end of the terminal, and a shell for the commands in the background of a
-    /// script.
-    static let ignored: Set<CInt> = Set([SIGHUP, SIGINT, SIGQUIT].filter(isIgnored))
-
-    private static func isIgnored(_ number: CInt) -> Bool {
-        var action = sigaction()
-        guard unsafe sigaction(number, nil, &action) == 0 else { return false }
-        #if canImport(Darwin)
-            let handler = unsafe action.__sigaction_u.__sa_handler
-        #elseif canImport(Glibc)
-            let handler = unsafe action.__sigaction_handler.sa_handler
-        #else
-            let handler = unsafe action.__sa_handler.sa_handler
-        #endif
-        return unsafe unsafeBitCast(handler, to: Int.self) == 1
-    }
-
     /// Whether the program was started to ignore the end of its terminal, as by `nohup`.
-    static var isDetached: Bool { ignored.contains(SIGHUP) }
+    static let isDetached = Signal.hangUp.isIgnored
 
     /// Records the loss of the terminal, which also asks the verb to stop.
     func note() { arrivals.note(isFromPerson: false) }
@@ -77,7 +52,7 @@ final class Interruption {
                 count = isFromPerson ? count + 1 : max(count, 1)
                 return count
             }
-            if now > 1, isFromPerson { _exit(ExitStatus.interrupted.rawValue) }
+            if now > 1, isFromPerson { OwnProcess.endAtOnce(ExitStatus.interrupted.rawValue) }
             woken.signal()
         }
     }

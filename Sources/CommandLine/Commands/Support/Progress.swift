@@ -1,14 +1,6 @@
 import ServerProbes
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A progress line on standard error, for work that takes longer than half a second.
 ///
 /// It shows the awaited event and the time since the start. A terminal shows the line in place. A
@@ -17,7 +9,7 @@ struct Progress {
     private static let silentSeconds = 0.5
 
     private let begun: Double
-    private let isTerminal = isatty(STDERR_FILENO) == 1
+    private let isTerminal = Descriptor.isTerminal(Descriptor.standardError)
     private var shownAt = 0.0
     private var shown = ""
 

@@ -1,5 +1,6 @@
-import Ensembles
 import EnsemblePlan
+import Ensembles
+import Messages
 import Specs
 
 /// The loss of service that a verb causes, announced before and with the remedy afterwards.
@@ -9,10 +10,11 @@ struct QuorumLoss {
     let ids: [Int]
 
     /// Tells the user how to bring the service back.
-    func noteRemedy(_ verb: String) {
+    func noteRemedy(_ subcommand: Remedy.Subcommand) {
         guard !ids.isEmpty else { return }
         let names = ids.map(String.init).joined(separator: " ")
-        Program.note("To serve its clients again: aviary \(verb) \(names) --ensemble \(ensemble)")
+        Program.note(
+            "To serve its clients again: \(run: subcommand, names, "--ensemble", ensemble)")
     }
 }
 

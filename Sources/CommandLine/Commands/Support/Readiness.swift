@@ -41,7 +41,8 @@ struct Readiness {
             _ = try? ensemble.stop(started)
             throw LauncherError(
                 .interrupted,
-                "interrupted. The started servers were stopped again. To start them: 'aviary up'")
+                "interrupted. The started servers were stopped again. To start them: "
+                    ++ "'\(run: .up)'")
         }
         if isReady { return show(status, output) }
         if hasLost { throw lost(status) }
@@ -90,28 +91,29 @@ struct Readiness {
             $1.pid == nil && started.contains($1.id)
         }
         for (server, _) in ended {
-            Program.note("server \(server.server.id): \(MergedLog.reason(of: server))")
+            Program.note("server \(server.server.id): " ++ MergedLog.reason(of: server))
         }
         _ = try? ensemble.stop(started)
         let path = ended.first?.0.logPath ?? ensemble.folder.path
         return LauncherError(
-            "\(ended.count) of \(status.servers.count) servers of \(status.name) ended at once, so "
-                + "the others were stopped, too. The reasons are above; the whole log is in "
-                + "\(path). Fix the problems and type 'aviary up' again")
+            "\(ended.count) of \(status.servers.count) servers of \(status.name) ended at "
+                ++ "once, so the others were stopped, too. The reasons are above; the whole log "
+                ++ "is in \(path). Fix the problems and type '\(run: .up)' again")
     }
 
     private func late(_ status: EnsembleStatus, _ seconds: Double) -> LauncherError {
         for (server, row) in zip(ensemble.servers, status.servers) where row.mode == nil {
-            Program.note("server \(row.id): \(MergedLog.reason(of: server))")
+            Program.note("server \(row.id): " ++ MergedLog.reason(of: server))
         }
         let missing = status.missing ?? "a server is late"
         if !isDetached { _ = try? ensemble.stop(started) }
         return LauncherError(
             .unreachable,
             "\(status.name) is not ready after \(Int(seconds)) s: \(missing). "
-                + (isDetached
-                    ? "Its servers still run: 'aviary wait' waits longer, 'aviary down' stops them"
-                    : "Its servers were stopped. 'aviary logs' shows their logs, "
-                        + "'aviary up --timeout SECONDS' waits longer"))
+                ++ (isDetached
+                    ? "Its servers still run: '\(run: .wait)' waits longer, '\(run: .down)' "
+                        ++ "stops them"
+                    : "Its servers were stopped. '\(run: .logs)' shows their logs, "
+                    ++ "'\(run: .up, "--timeout", "SECONDS")' waits longer"))
     }
 }

@@ -41,13 +41,13 @@ extension SpecFile {
         guard spec.runtime == .external else {
             return LauncherError(
                 .misused,
-                "\(verb) takes the name of an ensemble, not a spec: type --ensemble \(spec.name) "
-                    + "instead of \(path). To apply the spec: 'aviary apply \(path)'")
+                "\(verb) takes the name of an ensemble, not a spec: type --ensemble "
+                    ++ "\(spec.name) instead of \(path). To apply the spec: '\(run: .apply, path)'")
         }
         return LauncherError(
             .misused,
-            "aviary does not start the servers of \(spec.name) (runtime external). Edit 'servers' in "
-                + "\(path). Then 'aviary plan \(path)' shows the steps, and 'aviary apply \(path) "
-                + "--credential FILE' carries them out")
+            "aviary does not start the servers of \(spec.name) (runtime external). Edit "
+                ++ "'servers' in \(path). Then '\(run: .plan, path)' shows the steps, and "
+                ++ "'\(run: .apply, path, "--credential", "FILE")' carries them out")
     }
 }

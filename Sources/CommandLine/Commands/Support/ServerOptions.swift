@@ -5,6 +5,7 @@ import Formats
 import Messages
 import ServerHosts
 import Specs
+import SystemCalls
 
 /// The servers that a verb acts on, and the report of the result.
 struct ServerOptions: ParsableArguments {
@@ -25,12 +26,12 @@ struct ServerOptions: ParsableArguments {
     ///
     /// `remedy` is the verb that brings the servers back; nil if the signal does not interrupt
     /// their service.
-    func send(_ number: CInt, _ done: String, remedy: String? = nil) throws {
+    func send(_ signal: Signal, _ done: String, remedy: Remedy.Subcommand? = nil) throws {
         let found = try find()
         let loss = remedy == nil ? nil : found.announceLoss(ids)
         var missed: [Int] = []
         for server in found.servers where ids.contains(server.server.id) {
-            if try !ServerProcess(server).signal(number) { missed.append(server.server.id) }
+            if try !ServerProcess(server).signal(signal) { missed.append(server.server.id) }
         }
         let unreachable = found.unreachable(among: missed)
         report(found, ids.filter { !missed.contains($0) }, done)
@@ -41,8 +42,8 @@ struct ServerOptions: ParsableArguments {
             }
             let names = missed.map(String.init)
             throw LauncherError(
-                "server \(names.joined(separator: ", ")) of \(found.folder.name) does not run. "
-                    + "'aviary start \(names.joined(separator: " "))' starts it")
+                "server \(names.joined(separator: ", ")) of \(found.folder.name) does not "
+                    ++ "run. '\(run: .start, names.joined(separator: " "))' starts it")
         }
     }
 
@@ -51,13 +52,12 @@ struct ServerOptions: ParsableArguments {
         let ended = ensemble.endedAtOnce(started)
         guard !ended.isEmpty else { return }
         for server in ensemble.servers where ended.contains(server.server.id) {
-            Program.note("server \(server.server.id): \(MergedLog.reason(of: server))")
+            Program.note("server \(server.server.id): " ++ MergedLog.reason(of: server))
         }
         let names = ended.map(String.init).joined(separator: " ")
         throw LauncherError(
-            "these servers of \(ensemble.folder.name) stopped right after their start: \(names). The "
-                + "reason is above. "
-                + "'aviary logs \(names)' shows the whole log")
+            "these servers of \(ensemble.folder.name) stopped right after their start: "
+                ++ "\(names). The reason is above. '\(run: .logs, names)' shows the whole log")
     }
 
     /// Shows the result, one line for each server.
@@ -85,17 +85,17 @@ extension ManagedEnsemble {
             guard let place = folder.formerPlace(of: id) else { continue }
             throw LauncherError(
                 .misused,
-                "server \(id) was removed from \(folder.name) permanently. Its files are in "
-                    + "\(place). 'aviary add --ensemble \(folder.name)' starts a new server with a "
-                    + "new id")
+                "server \(id) was removed from \(folder.name) permanently. Its files are "
+                    ++ "in \(place). '\(run: .add, "--ensemble", folder.name)' starts a new "
+                    ++ "server with a new id")
         }
         guard unknown.isEmpty else {
             let names = unknown.map(String.init).joined(separator: ", ")
             throw LauncherError(
                 .misused,
                 "there is no server \(names) in \(folder.name), only "
-                    + known.map(String.init).joined(separator: ", ")
-                    + "; 'aviary status' shows them")
+                    ++ "\(known.map(String.init).joined(separator: ", "));  '\(run: .status)' shows them"
+            )
         }
     }
 }

@@ -26,8 +26,8 @@ enum SpecFile {
         guard errors.isEmpty, let spec else {
             throw LauncherError(
                 .wrong,
-                "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); 'aviary schema' "
-                    + "prints the format of a spec")
+                "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); "
+                    ++ "'\(run: .schema)' prints the format of a spec")
         }
         return (spec, problems.count)
     }
@@ -47,9 +47,9 @@ enum SpecFile {
             throw LauncherError(
                 .wrong,
                 "there is no file \(path). "
-                    + (isName ? "To name an ensemble: --ensemble \(path). " : "")
-                    + "To start three servers without a file: aviary up. To see the format of a "
-                    + "spec: aviary schema")
+                    ++ (isName ? "To name an ensemble: --ensemble \(path). " : "")
+                    ++ "To start three servers without a file: \(run: .up). To see the format "
+                    ++ "of a spec: \(run: .schema)")
         }
         guard found.count <= sizeMax else {
             throw LauncherError(

@@ -2,6 +2,7 @@ import ArgumentParser
 import EnsemblePlan
 import Formats
 import Messages
+import Reconciler
 import Runtimes
 import Specs
 
@@ -66,9 +67,10 @@ struct ApplyCommand: AsyncParsableCommand {
             lines.append("already done, and kept: \(kept.text)")
         }
         for id in strays {
-            lines.append(
-                "server \(id) was started, but is not a member: 'aviary apply' stops it and moves its "
-                    + "files to the folder \"removed\"")
+            let text: Message =
+                "server \(id) was started, but is not a member: '\(run: .apply)' stops it "
+                ++ "and moves its files to the folder \"removed\""
+            lines.append(text.plainText)
         }
         options.output.show(
             .object([
@@ -82,18 +84,18 @@ struct ApplyCommand: AsyncParsableCommand {
     /// Refuses a plan file that was made for another version of the committed configuration.
     private func check(_ source: DesiredStateSource, _ version: Int64, _ path: String) async throws
     {
-        let applier = try source.applier(ChangeApplier.Settings())
+        let applier = try source.applier(ChangeSettings())
         guard let plan = try await applier.plan() else {
             throw LauncherError(
                 .unreachable,
                 "\(source.name) has no leader, so aviary cannot check whether the plan still fits: "
-                    + source.remedy)
+                    ++ source.remedy)
         }
         guard plan.madeFor == version else {
             throw LauncherError(
-                "the plan was made for configuration \(ChangePlan.hexadecimal(version)), and "
-                    + "\(source.name) now has \(ChangePlan.hexadecimal(plan.madeFor)). "
-                    + "Make a new plan: aviary plan \(source.spec ?? "SPEC") --out \(path)")
+                "the plan was made for configuration \(ChangePlan.hexadecimal(version)), "
+                    ++ "and \(source.name) now has \(ChangePlan.hexadecimal(plan.madeFor)). Make "
+                    ++ "a new plan: \(run: .plan, source.spec ?? "SPEC", "--out", path)")
         }
     }
 }

@@ -52,7 +52,7 @@ struct DownCommand: ParsableCommand {
                     ? "\(name) was already stopped"
                     : "\(name) is down"
                         + (!purge ? "" : left.isEmpty ? ", and its data is gone" : ", and purged"))
-            if !purge { Program.note("To start it again: aviary up --ensemble \(name)") }
+            if !purge { Program.note("To start it again: \(run: .up, "--ensemble", name)") }
             for line in left { Program.note(line) }
             if purge { noteOutside(chosen, left: found.chosenDirectories.own) }
         }
@@ -92,7 +92,7 @@ extension ManagedEnsemble {
         if interruption.hasCome {
             throw LauncherError(
                 .interrupted,
-                "interrupted while stopping; 'aviary status' shows which servers run")
+                "interrupted while stopping; '\(run: .status)' shows which servers run")
         }
         return stopped
     }

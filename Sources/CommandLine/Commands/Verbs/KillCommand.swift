@@ -1,14 +1,6 @@
 import ArgumentParser
 import Specs
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The verb `aviary kill ID…`.
 struct KillCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -16,5 +8,5 @@ struct KillCommand: ParsableCommand {
 
     @OptionGroup var servers: ServerOptions
 
-    func run() throws { try Program.run { try servers.send(SIGKILL, "killed", remedy: "start") } }
+    func run() throws { try Program.run { try servers.send(.kill, "killed", remedy: .start) } }
 }

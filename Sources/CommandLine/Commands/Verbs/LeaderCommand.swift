@@ -1,7 +1,9 @@
 import ArgumentParser
 import EnsemblePlan
+import Ensembles
 import Formats
 import Messages
+import Reconciler
 import Runtimes
 import Specs
 
@@ -32,8 +34,9 @@ struct LeaderShowCommand: ParsableCommand {
             guard let leader = found.look().leader else {
                 throw LauncherError(
                     .unreachable,
-                    "\(found.name) has no leader. 'aviary status\(spec.map { " \($0)" } ?? "")' shows "
-                        + "which servers are missing")
+                    "\(found.name) has no leader. "
+                        ++ "'\(run: .status, spec ?? "")' shows which servers "
+                        ++ "are missing")
             }
             output.show(
                 .object([
@@ -68,8 +71,8 @@ struct LeaderMoveCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             let progress = ChangeProgressView()
-            var settings = ChangeApplier.Settings()
-            settings.patience = options.timeout
+            var settings = ChangeSettings()
+            settings.timeout = options.timeout
             settings.isOutageAccepted = options.acceptOutage
             settings.tell = { progress.show($0) }
             let interruption = Interruption()
@@ -93,24 +96,26 @@ struct LeaderMoveCommand: AsyncParsableCommand {
     }
 
     private func mover(
-        _ settings: ChangeApplier.Settings
+        _ settings: ChangeSettings
     ) throws -> (name: String, move: LeaderMove) {
-        guard let spec else {
-            let folder = try options.findRunning()
-            return (folder.name, try LeaderMove(folder, binary: Program.path, settings))
+        func hosted(_ folder: EnsembleFolder) throws -> (String, LeaderMove) {
+            let target = ChangeTarget.hosted(folder, binary: Program.path, lock: nil)
+            return (folder.name, try LeaderMove(target, DesiredState(folder).spec, settings))
         }
+        guard let spec else { return try hosted(options.findRunning()) }
         let read = try SpecFile.read(spec)
         guard read.runtime == .external else {
             let folder = try options.ensemble.place.home.find(
                 options.ensemble.name ?? read.name, startedBy: spec)
             CommandHints.concern(folder.name, in: options.ensemble.place.home)
-            return (folder.name, try LeaderMove(folder, binary: Program.path, settings))
+            return try hosted(folder)
         }
         var settings = settings
         settings.specFile = spec
         return (
             read.name,
-            try LeaderMove(external: read, authentication: options.authentication(), settings)
+            try LeaderMove(
+                .external(authentication: options.authentication(), roll: nil), read, settings)
         )
     }
 

@@ -1,14 +1,6 @@
 import ArgumentParser
 import Specs
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The verb `aviary pause ID…`.
 struct PauseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -16,5 +8,5 @@ struct PauseCommand: ParsableCommand {
 
     @OptionGroup var servers: ServerOptions
 
-    func run() throws { try Program.run { try servers.send(SIGSTOP, "paused", remedy: "resume") } }
+    func run() throws { try Program.run { try servers.send(.stop, "paused", remedy: .resume) } }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import EnsemblePlan
 import Messages
+import Reconciler
 import Runtimes
 import ServerHosts
 import Specs
@@ -29,21 +30,21 @@ struct PlanCommand: AsyncParsableCommand {
         try await Program.run {
             let source = try DesiredStateSource(spec, options)
             source.noteLostAddresses()
-            var settings = ChangeApplier.Settings()
+            var settings = ChangeSettings()
             settings.isOutageAccepted = options.acceptOutage
             let applier = try source.applier(settings)
             let name = source.name
             guard let plan = try await applier.plan() else {
                 throw LauncherError(
                     .unreachable,
-                    "\(name) has no leader, so its members cannot be read: \(source.remedy)")
+                    "\(name) has no leader, so its members cannot be read: " ++ source.remedy)
             }
             if let out {
                 guard source.isLocal else {
                     throw LauncherError(
                         .misused,
-                        "--out is only for ensembles that aviary started. Use the spec instead: "
-                            + "'aviary apply SPEC'")
+                        "--out is only for ensembles that aviary started. Use the spec "
+                            ++ "instead: '\(run: .apply, "SPEC")'")
                 }
                 let file = ChangePlanFile(
                     ensemble: name, madeFor: plan.madeFor, wanted: source.wanted)

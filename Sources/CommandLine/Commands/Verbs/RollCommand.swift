@@ -129,7 +129,7 @@ struct RollCommand: AsyncParsableCommand {
             },
             name: spec.name, done: { RollCommand.text(spec.name, $0) },
             interrupted: {
-                Program.text("interrupted between two servers. To continue: \(roll.resume)")
+                "interrupted between two servers. To continue: \(roll.resume)"
             }
         )
     }

@@ -17,7 +17,7 @@ struct StopCommand: ParsableCommand {
                 Program.note("server \(id) was not running")
             }
             servers.report(ensemble, stopped, "stopped")
-            loss.noteRemedy("start")
+            loss.noteRemedy(.start)
         }
     }
 }

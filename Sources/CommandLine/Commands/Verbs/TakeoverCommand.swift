@@ -2,6 +2,7 @@ import ArgumentParser
 import EnsemblePlan
 import Formats
 import Messages
+import Reconciler
 import Runtimes
 import ServerProbes
 import Specs
@@ -98,14 +99,14 @@ struct TakeoverCommand: AsyncParsableCommand {
             let spec = roll.spec
             let authentication = try options.authentication()
             try requireReplacer()
-            func applier(_ settings: ChangeApplier.Settings) throws -> ChangeApplier {
+            func applier(_ settings: ChangeSettings) throws -> ChangeApplier {
                 var settings = settings
                 settings.specFile = specFile ?? "SPEC"
                 settings.isOutageAccepted = options.acceptOutage
                 return try ChangeApplier(roll, authentication: authentication, settings)
             }
             let (plan, obstacle) = try await takeover.plan(roll, isOnlyPlanned: isOnlyPlanned) {
-                try await applier(ChangeApplier.Settings()).plan()
+                try await applier(ChangeSettings()).plan()
             }
             if isOnlyPlanned {
                 options.output.show(plan.json(ensemble: spec.name), plan.text(ensemble: spec.name))
@@ -119,7 +120,7 @@ struct TakeoverCommand: AsyncParsableCommand {
                 applier, name: spec.name, done: { text(spec.name, $0) },
                 fields: { [TakeoverCommand.pause(in: $0)] },
                 interrupted: {
-                    Program.text("interrupted between two servers. To continue: \(again)")
+                    "interrupted between two servers. To continue: \(again)"
                 })
         }
     }

@@ -10,7 +10,7 @@ import Specs
 import SystemCalls
 
 /// The verb `aviary up [SPEC] [-n 3] [--detach]`.
-struct UpCommand: ParsableCommand {
+struct UpCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "up",
         abstract: "Start an ensemble on this machine and wait until it is ready.",
@@ -79,8 +79,8 @@ struct UpCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
-        try Program.run {
+    func run() async throws {
+        try await Program.run {
             let begun = MonotonicClock.seconds()
             let interruption = Interruption()
             let wanted = try spec.map { try SpecFile.read($0) }
@@ -94,8 +94,8 @@ struct UpCommand: ParsableCommand {
             if let left = chosen.resumption?.left, !left.isEmpty {
                 let words = spec ?? "--ensemble \(chosen.folder.name)"
                 Program.note(
-                    "the running servers differ from the spec: \(left.text). To change them: "
-                        + "'aviary apply \(words)'"
+                    "the running servers differ from the spec: \(left.text). To change "
+                        ++ "them: '\(run: .apply, words)'"
                 )
             }
             chosen.noteUnfinishedChange()
@@ -104,7 +104,7 @@ struct UpCommand: ParsableCommand {
             if started.isEmpty {
                 Program.note("the servers were already running; Ctrl-C stops them, too")
             }
-            try Supervisor(chosen).run(until: interruption)
+            try await ForegroundRun(ensemble: chosen).run(until: interruption)
         }
     }
 
@@ -114,7 +114,7 @@ struct UpCommand: ParsableCommand {
         guard home.names.count > 1, (try? home.find(nil).name) != name else { return }
         try home.use(name)
         CommandHints.concern(name, in: home)
-        Program.note("\(name) is the current ensemble; to choose another: 'aviary use NAME'")
+        Program.note("\(name) is the current ensemble; to choose another: '\(run: .use, "NAME")'")
     }
 
     /// Starts the stopped servers, and reports what differs from the previous run.
@@ -132,8 +132,9 @@ struct UpCommand: ParsableCommand {
         if chosen.spec.isOpenByDefault {
             let name = "--ensemble \(folder.name)"
             Program.note(
-                "Every machine that reaches this one can connect to \(folder.name), as before. Close "
-                    + "it: aviary down \(name) && aviary up \(name) --listen 127.0.0.1")
+                "Every machine that reaches this one can connect to \(folder.name), as "
+                    ++ "before. Close it: \(run: .down, name) && "
+                    ++ "\(run: .up, name, "--listen", "127.0.0.1")")
         } else if chosen.resumption == nil, chosen.spec.runtime == .process,
             !chosen.spec.config.contains(where: { $0.key == "clientPortAddress" }),
             let open = chosen.spec.servers.first(where: {
@@ -167,9 +168,10 @@ struct UpCommand: ParsableCommand {
         if let wanted, wanted.runtime == .external {
             throw LauncherError(
                 .wrong,
-                "This spec has runtime: external, so aviary does not start its servers. Write their "
-                    + "files: aviary generate \(spec.map(ShellWord.quoted) ?? "SPEC") --out DIR. Start each one: aviary server "
-                    + "ZOO_CFG")
+                "This spec has runtime: external, so aviary does not start its servers. "
+                    ++ "Write their files: "
+                    ++ "\(run: .generate, spec.map(ShellWord.quoted) ?? "SPEC", "--out", "DIR"). "
+                    ++ "Start each one: \(run: .server, "ZOO_CFG")")
         }
         let home = ensemble.place.home
         let name = try ensemble.name ?? wanted?.name ?? known(in: home) ?? "local"
@@ -185,16 +187,16 @@ struct UpCommand: ParsableCommand {
         if let count, let known, known.servers.count != count {
             throw LauncherError(
                 .misused,
-                "ensemble \(name) has \(known.servers.count) servers, not \(count). To start them: "
-                    + "'aviary up --ensemble \(name)'. To change their number: 'aviary scale "
-                    + "\(count)'. To start another ensemble: --ensemble NAME")
+                "ensemble \(name) has \(known.servers.count) servers, not \(count). To "
+                    ++ "start them: '\(run: .up, "--ensemble", name)'. To change their number: "
+                    ++ "'\(run: .scale, count)'. To start another ensemble: --ensemble NAME")
         }
         if let port, let known, known.portBase != port {
             throw LauncherError(
                 .misused,
                 "ensemble \(name) already has its ports: clients connect to "
-                    + "\(known.connectString). Start another ensemble there: aviary up --ensemble "
-                    + "NAME --port \(port)")
+                    ++ "\(known.connectString). Start another ensemble there: "
+                    ++ "\(run: .up, "--ensemble", "NAME", "--port", port)")
         }
         var spec =
             wanted ?? known ?? EnsembleSpec.local(name: name, count: count ?? 3, portBase: port)
@@ -207,8 +209,8 @@ struct UpCommand: ParsableCommand {
             let difference = folder.servers(of: spec, differFrom: known)
         {
             Program.note(
-                "\(difference) Starting the existing servers. To change them: aviary apply "
-                    + (self.spec.map(ShellWord.quoted) ?? "SPEC"))
+                "\(difference) Starting the existing servers. To change them: "
+                    ++ "\(run: .apply, self.spec.map(ShellWord.quoted) ?? "SPEC")")
             spec = listen.flatMap(HostName.listenAddress).map(known.listening) ?? known
         }
         if let known {
@@ -216,9 +218,9 @@ struct UpCommand: ParsableCommand {
             (spec, left) = folder.startable(spec, known: known)
             if let left {
                 Program.note(
-                    "\(name) starts at its old addresses. To move it to \(left) while it runs: "
-                        + "write 'listen: \(left)' into its spec, then run: aviary apply "
-                        + "\(self.spec.map(ShellWord.quoted) ?? "SPEC")")
+                    "\(name) starts at its old addresses. To move it to \(left) while it "
+                        ++ "runs: write 'listen: \(left)' into its spec, then run: "
+                        ++ "\(run: .apply, self.spec.map(ShellWord.quoted) ?? "SPEC")")
             }
         } else {
             if let problem = SpecVisit.problemOfHosts(spec) {

@@ -44,7 +44,7 @@ struct WaitCommand: ParsableCommand {
             let (isMet, status) = found.wait(seconds: timeout) {
                 missing($0) == nil
             } while: {
-                progress.update("waiting, \(missing($0) ?? "")")
+                progress.update("waiting, \(missing($0)?.plainText ?? "")")
                 return !interruption.hasCome
             }
             progress.finish()
@@ -70,19 +70,19 @@ struct WaitCommand: ParsableCommand {
     }
 
     /// Returns what is missing for the condition; nil if the condition holds.
-    private func missing(_ status: EnsembleStatus) -> String? {
+    private func missing(_ status: EnsembleStatus) -> Message? {
         switch condition {
-        case .ready: return status.missing
+        case .ready: return status.missing.map { Message($0) }
         case .leader:
             if status.leader != nil { return nil }
             return "there is no leader: \(status.quorum.text)"
         case .synced:
-            if let missing = status.missing { return missing }
+            if let missing = status.missing { return Message(missing) }
             guard let leader = status.leader else { return "there is no leader" }
             let behind = status.servers.filter { ($0.lag(behind: leader) ?? 1) > 0 }
             return behind.isEmpty
                 ? status.treeDifference()
-                : behind.map { "server \($0.id) lags behind" }.joined(separator: ", ")
+                : behind.map { "server \($0.id) lags behind" as Message }.joined(separator: ", ")
         }
     }
 }

@@ -3,14 +3,6 @@ internal import ServerProbes
 import Specs
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The lock that allows one change at a time; the system releases it when its process ends.
 ///
 /// Verbs that start or stop servers hold it for a moment. So no verb starts a server that another
@@ -19,7 +11,7 @@ package struct ChangeLock: ~Copyable, Sendable {
     /// The verb name of step-by-step changes of members, which hold the lock until they end.
     private static let change = "change"
     /// Seconds to wait for a verb that holds the lock for a moment.
-    private static let patienceSeconds = 20.0
+    private static let timeoutSeconds = 20.0
     /// Seconds to wait for a change.
     ///
     /// A process that only checks the lock holds it for far less.
@@ -32,27 +24,29 @@ package struct ChangeLock: ~Copyable, Sendable {
         let path = folder.path + "/change.lock"
         let begun = MonotonicClock.seconds()
         while true {
-            let descriptor = Platform.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-            guard descriptor >= 0 else {
-                if errno == ENOENT { throw folder.removal }
-                if errno == EACCES {
+            let descriptor: CInt
+            do { descriptor = try Descriptor.open(path, [.readWrite, .create], mode: 0o600) } catch
+            {
+                if error == .notFound { throw folder.removal }
+                if error == .accessDenied {
                     throw LauncherError(
                         "ensemble \(folder.name) belongs to another user. Type the same as that "
                             + "user, or with sudo. To see the user: ls -l \(path)")
                 }
-                throw LauncherError("\(path): \(Platform.text(of: errno))")
+                throw LauncherError("\(path): \(error)")
             }
-            if flock(descriptor, LOCK_EX | LOCK_NB) == 0, ChangeLock.isAt(path, descriptor) {
-                ftruncate(descriptor, 0)
-                let text = Array("\(getpid()) \(verb)\n".utf8)
-                _ = unsafe pwrite(descriptor, text, text.count, 0)
+            // Another process can have deleted the folder and created it again.
+            if Descriptor.tryLock(descriptor),
+                FileStatus(descriptor: descriptor)?.isSameFile(as: FileStatus(path)) == true
+            {
+                Descriptor.overwrite(descriptor, with: "\(OwnProcess.id) \(verb)\n")
                 self.descriptor = descriptor
                 return
             }
             let owner = Owner(descriptor)
-            _ = Platform.close(descriptor)
+            Descriptor.close(descriptor)
             let isChange = owner.map { $0.verb == ChangeLock.change } ?? false
-            let limit = isChange ? ChangeLock.askingSeconds : ChangeLock.patienceSeconds
+            let limit = isChange ? ChangeLock.askingSeconds : ChangeLock.timeoutSeconds
             guard MonotonicClock.seconds() - begun < limit else {
                 throw ChangeLock.refusal(owner, folder, isChange: isChange)
             }
@@ -75,24 +69,14 @@ package struct ChangeLock: ~Copyable, Sendable {
                 + (owner.map { " (it is safe at any moment: kill \($0.pid))" } ?? ""))
     }
 
-    /// Whether the locked file is still the file at its path.
-    ///
-    /// Another process can have deleted the folder and created it again.
-    private static func isAt(_ path: String, _ descriptor: CInt) -> Bool {
-        var (here, there) = (stat(), stat())
-        let isRead = unsafe (fstat(descriptor, &here) == 0 && stat(path, &there) == 0)
-        return isRead && here.st_ino == there.st_ino && here.st_dev == there.st_dev
-    }
-
     /// The process that holds the lock and its verb, as written in the lock file.
     private struct Owner {
         var pid: Int32
         var verb: String
 
         init?(_ descriptor: CInt) {
-            var buffer = [UInt8](repeating: 0, count: 64)
-            let count = unsafe pread(descriptor, &buffer, buffer.count, 0)
-            let words = String(decoding: buffer[..<max(0, count)], as: UTF8.self)
+            let bytes = (try? Descriptor.read(descriptor, count: 64, at: 0)) ?? []
+            let words = String(decoding: bytes, as: UTF8.self)
                 .split { $0 == " " || $0 == "\n" }
             guard let pid = words.first.flatMap({ Int32($0) }) else { return nil }
             self.pid = pid
@@ -104,18 +88,19 @@ package struct ChangeLock: ~Copyable, Sendable {
     borrowing func isHeldUntilHere() {}
 
     deinit {
-        ftruncate(descriptor, 0)
+        Descriptor.overwrite(descriptor, with: "")
         // A child that another thread is starting has a copy of the descriptor.
-        _ = flock(descriptor, LOCK_UN)
-        _ = Platform.close(descriptor)
+        Descriptor.unlock(descriptor)
+        Descriptor.close(descriptor)
     }
 
     /// Whether a change runs, or a verb starts or stops servers.
     static func isHeld(_ folder: EnsembleFolder) -> Bool {
-        let descriptor = unsafe open(folder.path + "/change.lock", O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return false }
-        defer { _ = Platform.close(descriptor) }
-        return flock(descriptor, LOCK_SH | LOCK_NB) != 0
+        guard let descriptor = try? Descriptor.open(folder.path + "/change.lock") else {
+            return false
+        }
+        defer { Descriptor.close(descriptor) }
+        return !Descriptor.tryLock(descriptor, isShared: true)
     }
 }
 
@@ -151,8 +136,8 @@ extension EnsembleFolder {
         try makeDirectory()
         defer {
             if isGone {
-                unsafe unlink(path + "/change.lock")
-                unsafe rmdir(path)
+                try? Files.removeFile(path + "/change.lock")
+                try? Files.removeDirectory(path)
             }
         }
         return try exclusively(for: verb, body)

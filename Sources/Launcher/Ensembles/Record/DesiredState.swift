@@ -37,7 +37,7 @@ package struct DesiredState {
     package init(_ folder: EnsembleFolder) throws {
         guard let record = try folder.load() else {
             throw LauncherError(
-                .unreachable, "there is no ensemble \(folder.name); 'aviary up' starts one")
+                .unreachable, "there is no ensemble \(folder.name); '\(run: .up)' starts one")
         }
         let wanted = try folder.loadWanted() ?? record
         self.init(
@@ -78,8 +78,8 @@ package struct DesiredState {
         guard spec.runtime != .ssh else {
             throw LauncherError(
                 .misused,
-                "only a spec can say on which hosts new servers run. Add them to the spec, then "
-                    + "type: aviary apply SPEC")
+                "only a spec can say on which hosts new servers run. Add them to the spec, "
+                    ++ "then type: \(run: .apply, "SPEC")")
         }
         let sibling = spec.servers.first
         var model = ServerSpec(
@@ -192,7 +192,7 @@ package struct DesiredState {
             throw LauncherError(
                 .misused,
                 "no participant would be left. To remove the ensemble with all its data: "
-                    + "'aviary down --purge'")
+                    ++ "'\(run: .down, "--purge")'")
         }
     }
 
@@ -347,10 +347,10 @@ package struct DesiredState {
         guard old.directory != wanted.directory else { return }
         throw LauncherError(
             .wrong,
-            "the servers have their files in \(old.directory) of their hosts, but the spec says "
-                + "ssh, directory \(wanted.directory): files cannot be moved while the servers "
-                + "run. Stop them: 'aviary down'. Move \(old.directory)/\(spec.name) on every "
-                + "host. Start them: 'aviary up SPEC'")
+            "the servers have their files in \(old.directory) of their hosts, but the spec "
+                ++ "says ssh, directory \(wanted.directory): files cannot be moved while the "
+                ++ "servers run. Stop them: '\(run: .down)'. Move \(old.directory)/\(spec.name) "
+                ++ "on every host. Start them: '\(run: .up, "SPEC")'")
     }
 
     /// Throws if the desired spec of a saved plan is not possible any more.
@@ -358,8 +358,9 @@ package struct DesiredState {
         if let id = wanted.servers.map(\.id).first(where: formerIDs.contains) {
             throw LauncherError(
                 .wrong,
-                "the plan is out of date: id \(id) belonged to a server that was removed since, "
-                    + "and cannot be used again. Make a new plan: aviary plan SPEC --out FILE")
+                "the plan is out of date: id \(id) belonged to a server that was removed "
+                    ++ "since, and cannot be used again. Make a new plan: "
+                    ++ "\(run: .plan, "SPEC", "--out", "FILE")")
         }
         var other = self
         try other.adopt(wanted)
@@ -371,8 +372,8 @@ package struct DesiredState {
         throw LauncherError(
             .misused,
             "there is no server \(unknown) in \(spec.name), only "
-                + known.map(String.init).joined(separator: ", ")
-                + "; 'aviary status' shows them")
+                ++ "\(known.map(String.init).joined(separator: ", "));  '\(run: .status)' shows them"
+        )
     }
 }
 

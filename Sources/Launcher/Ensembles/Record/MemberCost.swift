@@ -4,6 +4,7 @@ internal import AviaryRecords
 import Configuration
 internal import EnsemblePlan
 import Formats
+package import Messages
 import ServerHosts
 internal import Specs
 
@@ -55,8 +56,8 @@ package struct MemberCost: Sendable {
 
     /// The command that restores the previous number of voting servers; nil if no fewer may fail
     /// now.
-    package var wayBack: String? {
+    package var wayBack: Message? {
         guard isLoss, !new.isByWeight else { return nil }
-        return "To have \(old.count) voting servers again: aviary scale \(old.count)"
+        return "To have \(old.count) voting servers again: \(run: .scale, old.count)"
     }
 }

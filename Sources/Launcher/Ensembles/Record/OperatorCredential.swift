@@ -3,6 +3,7 @@
 internal import AviaryJute
 internal import AviaryRecords
 internal import EnsemblePlan
+package import Messages
 internal import ServerCore
 internal import ServerHosts
 package import Storage
@@ -48,7 +49,7 @@ extension EnsembleFolder {
     package var isCredentialLost: Bool { operatorCredential == nil && identity != nil && !isGone }
 
     /// The command that replaces a lost credential.
-    package var credentialRemedy: String { "aviary apply --ensemble \(name)" }
+    package var credentialRemedy: Remedy { Remedy(.apply, ["--ensemble", name]) }
 
     /// Creates the credential if there is none; only the owner can read its file.
     package func makeOperatorCredential() throws(StorageError) {

@@ -1,5 +1,5 @@
 package import Messages
-internal import ServerHosts
+package import ServerHosts
 package import Specs
 package import Storage
 
@@ -53,15 +53,12 @@ package struct EnsembleFolder: Sendable {
     package var removal: LauncherError {
         LauncherError(
             .unreachable,
-            "ensemble \(name) was removed by another command: \(recordPath) does not exist any "
-                + "more. To start a new one: 'aviary up --ensemble \(name)'")
+            "ensemble \(name) was removed by another command: \(recordPath) does not exist "
+                ++ "any more. To start a new one: '\(run: .up, "--ensemble", name)'")
     }
 
     /// Returns the saved spec; nil if there is no such ensemble.
-    package func load() throws -> EnsembleSpec? {
-        LoadedFolders.note(self)
-        return try load(recordPath)
-    }
+    package func load() throws -> EnsembleSpec? { try load(recordPath) }
 
     /// Returns the desired spec of a change that is not complete; nil if there is none.
     package func loadWanted() throws -> EnsembleSpec? { try load(wantedPath) }
@@ -86,15 +83,14 @@ package struct EnsembleFolder: Sendable {
         guard !spec.servers.isEmpty else {
             throw LauncherError(
                 .wrong,
-                "the launcher's record \(file) is damaged: it contains no server. Write it again "
-                    + "with 'aviary up SPEC', or remove the ensemble: rm -r \(path)")
+                "the launcher's record \(file) is damaged: it contains no server. Write it "
+                    ++ "again with '\(run: .up, "SPEC")', or remove the ensemble: rm -r \(path)")
         }
         return spec
     }
 
-    /// Returns the server of another ensemble that listens on a port, with the command that stops
-    /// it.
-    package func holder(of port: Int) -> String? {
+    /// Returns the server of another ensemble that listens on a port.
+    package func holder(of port: Int) -> PortHolder? {
         let home = EnsembleHome(path.split(separator: "/").dropLast().reduce("") { $0 + "/" + $1 })
         for other in home.names where other != name {
             let folder = home.folder(other)
@@ -102,7 +98,7 @@ package struct EnsembleFolder: Sendable {
             for server in spec.servers where server.ports.all.contains(port) {
                 let files = ServerFolder(server, of: spec, in: folder.path)
                 guard ServerProcess(files).pid != nil else { continue }
-                return "server \(server.id) of \(other): 'aviary down --ensemble \(other)' stops it"
+                return PortHolder(server: server.id, of: other)
             }
         }
         return nil

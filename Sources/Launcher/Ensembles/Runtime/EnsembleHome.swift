@@ -6,14 +6,7 @@ package import Messages
 internal import ServerHosts
 import Specs
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The folder that contains all ensembles.
 package struct EnsembleHome: Sendable {
@@ -25,7 +18,7 @@ package struct EnsembleHome: Sendable {
         let chosen = directory ?? EnsembleHome.variable("AVIARY_HOME") ?? EnsembleHome.standard
         // The path must be absolute: servers start in another directory than the one where verbs
         // are typed.
-        path = chosen.hasPrefix("/") ? chosen : EnsembleHome.workingDirectory + "/" + chosen
+        path = Files.absolute(chosen)
     }
 
     private static var standard: String {
@@ -38,18 +31,10 @@ package struct EnsembleHome: Sendable {
     }
 
     private static func variable(_ name: String) -> String? {
-        guard let value = unsafe getenv(name) else { return nil }
-        let text = unsafe String(cString: value)
-        return text.isEmpty ? nil : text
+        ProcessEnvironment[name].flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    /// The directory in which this process was started.
-    package static var workingDirectory: String {
-        var buffer = [CChar](repeating: 0, count: 4096)
-        guard unsafe getcwd(&buffer, buffer.count) != nil else { return "." }
-        return String(
-            decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
+    package static var workingDirectory: String { Files.workingDirectory }
 
     /// The names of the existing ensembles, ascending.
     package var names: [String] {
@@ -95,13 +80,13 @@ package struct EnsembleHome: Sendable {
             try checkOthers(nil)
             throw LauncherError(
                 .unreachable,
-                "there is no ensemble in \(path). To start one: 'aviary up'. If your ensembles are "
-                    + "in another folder, add --dir DIR or set AVIARY_HOME")
+                "there is no ensemble in \(path). To start one: '\(run: .up)'. If your "
+                    ++ "ensembles are in another folder, add --dir DIR or set AVIARY_HOME")
         }
         throw LauncherError(
             .misused,
-            "there are several ensembles (\(all.joined(separator: ", "))). Add --ensemble NAME, or "
-                + "choose a default one: 'aviary use NAME'")
+            "there are several ensembles (\(all.joined(separator: ", "))). Add --ensemble "
+                ++ "NAME, or choose a default one: '\(run: .use, "NAME")'")
     }
 
     /// Throws if the folder of all ensembles cannot be read: it may still contain ensembles.
@@ -140,20 +125,20 @@ package struct EnsembleHome: Sendable {
         if let file {
             return LauncherError(
                 .unreachable,
-                "there is no ensemble \(name) in \(path). Start it: aviary up "
-                    + "\(ShellWord.quoted(file))"
+                "there is no ensemble \(name) in \(path). Start it: "
+                    ++ "\(run: .up, ShellWord.quoted(file))"
             )
         }
         guard !all.isEmpty else {
             return LauncherError(
                 .unreachable,
                 "there is no ensemble \(name) in \(path), nor any other. "
-                    + "'aviary up --ensemble \(name)' starts it")
+                    ++ "'\(run: .up, "--ensemble", name)' starts it")
         }
         let hint = NearestWord.of(name, in: all).map { " Did you mean \($0)?" } ?? ""
         return LauncherError(
             .unreachable,
-            "there is no ensemble \(name) in \(path), only \(all.joined(separator: ", ")).\(hint) "
-                + "'aviary ls' lists them")
+            "there is no ensemble \(name) in \(path), only "
+                ++ "\(all.joined(separator: ", ")).\(hint) '\(run: .ls)' lists them")
     }
 }

@@ -61,8 +61,8 @@ extension EnsembleFolder {
     package func requireRecovered() throws(LauncherError) {
         guard let options = openRecovery else { return }
         throw LauncherError(
-            "a recovery of \(name) was interrupted. Type the same again: aviary recover --ensemble "
-                + name + (options.isEmpty ? "" : " \(options)"))
+            "a recovery of \(name) was interrupted. Type the same again: "
+                ++ "\(run: .recover, "--ensemble", name, options)")
     }
 
     /// Returns the identity with which the ensemble continues after a recovery.

@@ -5,14 +5,6 @@ package import ServerHosts
 internal import ServerProbes
 internal import Specs
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 extension ManagedEnsemble {
     /// Binds the ports of a server.
     ///
@@ -21,7 +13,7 @@ extension ManagedEnsemble {
         _ place: Int, mayMove: Bool, isRestart: Bool = false
     ) throws(LauncherError) -> [(name: String, socket: PortReservation)] {
         let server = spec.servers[place]
-        let use = Sites.site(of: server, in: spec).reservesPorts
+        let use = Sites.site(of: server, in: spec, folder: folder.path).reservesPorts
         if use == .elsewhere { return [] }
         let isLocal = ["localhost", "127.0.0.1"].contains(server.host)
         let standard = server.ports.client
@@ -41,20 +33,23 @@ extension ManagedEnsemble {
                         ? PortReservation.takeBack(port, isLoopback: isLoopback)
                         : PortReservation.take(port, isLoopback: isLoopback, orAny: mayMove))
             else {
-                let isForbidden = errno == EACCES
+
                 for each in reserved { each.socket.close() }
-                guard !isForbidden else {
+                guard !PortReservation.isForbidden(port) else {
                     throw LauncherError(
                         "port \(port), the \(name) port of server \(server.id), can only be opened by "
                             + "root. Choose a port above 1023 in the spec: servers, ports, \(name)")
                 }
+                let holder = folder.holder(of: port).map {
+                    "\($0.name): '\($0.remedy)' stops it" as Message
+                }
+                let other: Message =
+                    "another program: 'ss -tanp sport = :\(port)' shows it. Stop it, or choose another "
+                    ++ "port in the spec: servers, ports, \(name). (After a connection has ended, its "
+                    ++ "port stays in use for a minute)"
                 throw LauncherError(
                     "port \(port), the \(name) port of server \(server.id), is taken by "
-                        + (folder.holder(of: port)
-                            ?? "another program: 'ss -tanp sport = :\(port)' shows it. Stop it, or "
-                            + "choose another port in the spec: servers, ports, \(name). "
-                            + "(After a connection has ended, its port stays in use for a "
-                            + "minute)"))
+                        ++ (holder ?? other))
             }
             spec.servers[place].ports[keyPath: key] = socket.port
             // A server that opens the port itself must find it free.

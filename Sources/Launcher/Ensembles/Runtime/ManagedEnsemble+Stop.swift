@@ -10,14 +10,6 @@ import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 extension ManagedEnsemble {
     /// Stops servers cleanly, and kills those that have not ended after ten seconds.
     ///
@@ -33,15 +25,15 @@ extension ManagedEnsemble {
     ) throws(LauncherError) -> [Int] {
         let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
         RemoteSite.connect(chosen)
-        for server in chosen { try ServerProcess(server).signal(0) }
+        for server in chosen { try ServerProcess(server).signal(.probe) }
         for server in chosen where !restarting {
             try? LauncherFile.write("", to: server.stoppedPath, in: server.fileSystem)
             server.site.keepStopped(server)
         }
         let running = chosen.map(ServerProcess.init).filter { $0.pid != nil }
         for process in running {
-            try process.signal(SIGCONT)
-            try process.signal(SIGTERM)
+            try process.signal(.resume)
+            try process.signal(.terminate)
         }
         let end = MonotonicClock.seconds() + 10
         while MonotonicClock.seconds() < end {
@@ -51,7 +43,7 @@ extension ManagedEnsemble {
             guard goesOn(left) else { return running.filter { $0.pid == nil }.map(\.id) }
             MonotonicClock.sleep(milliseconds: 10)
         }
-        for process in running { try process.signal(SIGKILL) }
+        for process in running { try process.signal(.kill) }
         // Wait until the processes are gone, so that the next start does not find them.
         for _ in 0..<200 where running.contains(where: { $0.pid != nil }) {
             ProcessEnding.reap()

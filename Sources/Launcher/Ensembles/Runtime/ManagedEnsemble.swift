@@ -7,14 +7,6 @@ package import Specs
 package import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// An ensemble whose servers the launcher runs.
 package struct ManagedEnsemble {
     /// The folder of the ensemble.
@@ -44,10 +36,11 @@ package struct ManagedEnsemble {
         let named = folder.meaning(of: spec, known)
         guard named.servers.map(\.id) == known.servers.map(\.id) else {
             throw LauncherError(
-                "ensemble \(folder.name) has the servers \(known.servers.idText), and the spec has "
-                    + "\(spec.servers.idText). Start the existing servers: 'aviary up --ensemble "
-                    + "\(folder.name)'. Then change them: 'aviary apply SPEC'. Or give the spec "
-                    + "another name ('ensemble: NAME', or --ensemble NAME)")
+                "ensemble \(folder.name) has the servers \(known.servers.idText), and the "
+                    ++ "spec has \(spec.servers.idText). Start the existing servers: "
+                    ++ "'\(run: .up, "--ensemble", folder.name)'. Then change them: "
+                    ++ "'\(run: .apply, "SPEC")'. Or give the spec another name ('ensemble: "
+                    ++ "NAME', or --ensemble NAME)")
         }
         let resumption = try Resumption(named, known) {
             ManagedEnsemble.find(known.reached(like: named), in: folder)
@@ -255,7 +248,7 @@ package struct ManagedEnsemble {
     /// Starts one server again; returns false if it already runs.
     package mutating func start(_ id: Int) throws -> Bool {
         guard let place = spec.servers.firstIndex(where: { $0.id == id }) else {
-            throw LauncherError(.misused, "there is no server \(id); 'aviary status' lists them")
+            throw LauncherError(.misused, "there is no server \(id); '\(run: .status)' lists them")
         }
         // The ensemble may have been removed: in an empty folder, the server would begin a new
         // history.

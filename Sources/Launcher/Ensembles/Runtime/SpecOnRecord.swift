@@ -1,7 +1,7 @@
 // The spec file that the ensemble was started from or changed to last, and whether it is up to
 // date.
 
-import Messages
+package import Messages
 internal import ServerHosts
 internal import Specs
 internal import Storage
@@ -60,15 +60,14 @@ package struct SpecStanding: Equatable, Sendable {
 
     /// Returns what the user must know about the file after a change that did not come from it; nil
     /// if nothing.
-    package func note(ensemble: String) -> String? {
+    package func note(ensemble: String) -> Message? {
         guard changes.isEmpty else {
             return
-                "The file \(file) is out of date: aviary apply \(file) would undo later changes. "
-                + "Edit it, or write it again without its comments: aviary spec --ensemble "
-                + "\(ensemble) > "
-                + file
+                "The file \(file) is out of date: \(run: .apply, file) would undo later "
+                ++ "changes. Edit it, or write it again without its comments: "
+                ++ "\(run: .spec, "--ensemble", ensemble) > \(file)"
         }
-        return SpecStanding.text(standIns, in: file).map { $0 + " The file needs no edit." }
+        return SpecStanding.text(standIns, in: file).map { "\($0) The file needs no edit." }
     }
 
     /// Names the servers that the old ids in a spec file stand for; nil if there are no old ids.

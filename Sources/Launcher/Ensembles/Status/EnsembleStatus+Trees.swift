@@ -1,3 +1,4 @@
+package import Messages
 internal import ServerProbes
 
 // Compares the trees of the servers by their digests.
@@ -26,10 +27,10 @@ extension EnsembleStatus {
     }
 
     /// Returns in words that the servers have different trees; nil if no two trees differ.
-    package func treeDifference() -> String? {
+    package func treeDifference() -> Message? {
         let groups = treeGroups()
         return groups.isEmpty
-            ? nil : EnsembleStatus.text(ofTrees: groups) + " ('aviary doctor' says what to do)"
+            ? nil : "\(EnsembleStatus.text(ofTrees: groups)) ('\(run: .doctor)' says what to do)"
     }
 
     /// Returns in words which servers have the same tree.

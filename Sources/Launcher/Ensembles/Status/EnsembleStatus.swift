@@ -3,6 +3,7 @@ internal import AviaryRecords
 package import Configuration
 import EnsemblePlan
 package import Formats
+package import Messages
 internal import ServerHosts
 internal import ServerProbes
 package import Specs
@@ -69,12 +70,9 @@ package struct EnsembleStatus: Sendable {
             return "the servers have different versions of the configuration: "
                 + versions.sorted().joined(separator: ", ")
         }
-        // Observers can follow a follower; then the leader does not count them.
         let followers = servers.count { $0.mode == "follower" }
         // A former member may continue to follow, if this machine cannot stop it.
-        // Without the word 'mntr', the leader does not say how many follow it.
-        guard let synced = leader.syncedCount else { return nil }
-        guard synced >= followers else {
+        if let synced = leader.syncedCount, !UpToDate.leaderCounts(synced, followers: followers) {
             return "\(synced) of \(followers) servers are up to date with the "
                 + "leader, server \(leader.id)"
         }
@@ -112,28 +110,27 @@ package struct EnsembleStatus: Sendable {
 
     /// The state of the ensemble in one line, with the command that helps if clients get no
     /// answers.
-    package var summary: String {
+    package var summary: Message {
         let quorum = quorum
-        guard quorum.mayFail == nil else { return quorum.text }
+        guard quorum.mayFail == nil else { return Message(quorum.text) }
         if isDataOfMajorityLost {
             let names = withoutData.map(String.init).joined(separator: ", ")
             let subject = withoutData.count == 1 ? "Server \(names) has" : "Servers \(names) have"
             return "\(quorum.text). Clients get no answers. \(subject) no data, so a start does "
-                + "not help. To see what is left: aviary recover --ensemble \(name)"
+                ++ "not help. To see what is left: \(run: .recover, "--ensemble", name)"
         }
         if servers.allSatisfy(\.hasStopped) {
-            return "\(name) is stopped. Start it: aviary up --ensemble \(name)"
+            return "\(name) is stopped. Start it: \(run: .up, "--ensemble", name)"
         }
-        let text = "\(quorum.text). Clients get no answers."
+        let text: Message = "\(quorum.text). Clients get no answers."
         let stopped = servers.filter(\.hasStopped), paused = servers.filter { $0.state == "paused" }
         let silent = servers.filter { $0.mode == nil }
         guard !silent.contains(where: \.isElsewhere) else { return text }
-        let (verb, ids) =
+        let (subcommand, ids): (Remedy.Subcommand, [ServerStatus]) =
             !stopped.isEmpty
-            ? ("start", stopped) : !paused.isEmpty ? ("resume", paused) : ("logs", silent)
-        let names = ids.map { String($0.id) }.joined(separator: " ")
-        return "\(text) \(verb == "logs" ? "Read the reasons" : "Bring them back"): aviary \(verb) "
-            + "\(names) --ensemble \(name)"
+            ? (.start, stopped) : !paused.isEmpty ? (.resume, paused) : (.logs, silent)
+        let remedy = Remedy(subcommand, ids.map { String($0.id) } + ["--ensemble", name])
+        return "\(text) \(subcommand == .logs ? "Read the reasons" : "Bring them back"): \(remedy)"
     }
 
     /// Whether the servers that still have data are no quorum.

@@ -3,6 +3,7 @@
 import Configuration
 internal import EnsemblePlan
 import Formats
+import Messages
 import ServerProbes
 internal import Specs
 
@@ -31,7 +32,7 @@ package struct StatusTable {
         var lines = TextTable(columns: columns).lines(width: width) { title, row in
             isColoured && title == "STATE" ? StatusTable.colour(of: status.servers[row]) : nil
         }
-        let summary = status.summary
+        let summary = status.summary.plainText
         let isShort = status.quorum.mayFail == nil
         lines += ["", isColoured && isShort ? "\u{1b}[31m\(summary)\u{1b}[0m" : summary]
         return lines.joined(separator: "\n")

@@ -1,14 +1,6 @@
 internal import ServerProbes
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A running program that answers in lines, such as one in a container.
 ///
 /// It ends when its input does. So it cannot outlive this process, however this one ends.
@@ -37,22 +29,17 @@ package struct ContainedProgram: ~Copyable {
 
     /// Waits for some time, and returns the lines that have come; nil if there will be no more.
     package mutating func lines(milliseconds: Int) -> [String]? {
-        // The system ignores a negative number.
-        var polled = [child.output, hasErrors ? child.errors : -1].map {
-            pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
+        let ready = Descriptor.wait(
+            toRead: [child.output, hasErrors ? child.errors : -1],
+            seconds: Double(milliseconds) / 1000)
+        if ready.contains(child.errors) {
+            let chunk = (try? Descriptor.read(child.errors)) ?? []
+            hasErrors = !chunk.isEmpty
+            errors = Array((errors + chunk).suffix(ContainedProgram.errorSizeMax))
         }
-        guard unsafe poll(&polled, 2, CInt(milliseconds)) > 0 else { return [] }
-        var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        if polled[1].revents != 0 {
-            let count = Platform.read(child.errors, &buffer)
-            hasErrors = count > 0
-            errors = Array(
-                (errors + buffer[..<max(0, count)]).suffix(ContainedProgram.errorSizeMax))
-        }
-        guard polled[0].revents != 0 else { return [] }
-        let count = Platform.read(child.output, &buffer)
-        guard count > 0 else { return count < 0 && errno == EINTR ? [] : nil }
-        received += buffer[..<count]
+        guard ready.contains(child.output) else { return [] }
+        guard let chunk = try? Descriptor.read(child.output), !chunk.isEmpty else { return nil }
+        received += chunk
         guard received.count <= ContainedProgram.lineSizeMax else { return nil }
         guard let end = received.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
         let text = String(decoding: received[..<end], as: UTF8.self)

@@ -5,14 +5,6 @@ package import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Reads the state of this machine.
 ///
 /// Nothing is changed. Only a file of a few kilobytes is written to measure the disk, and deleted.
@@ -32,7 +24,7 @@ package enum MachineProbe {
             facts.exists = (try? fileSystem.exists(place)) ?? false
         }
         guard facts.exists else { return facts }
-        facts.isWritable = unsafe access(place, W_OK | X_OK) == 0
+        facts.isWritable = Files.may([.write, .execute], place)
         facts.freeBytes = try? fileSystem.freeSpace(at: place)
         if facts.isWritable, measuresSpeed { facts.syncMilliseconds = timeOfSync(in: place) }
         do throws(StorageError) {
@@ -62,12 +54,10 @@ package enum MachineProbe {
     /// Whether a host is this machine: a socket can be bound to one of its addresses.
     package static func isHere(_ host: String) -> Bool {
         if HostName.isLoopback(host) { return true }
-        return FourLetterClient.resolve(host, 0).contains { address in
-            let isIPv6 = address.count == MemoryLayout<sockaddr_in6>.size
-            let descriptor = socket(isIPv6 ? AF_INET6 : AF_INET, Platform.streamSocket, 0)
-            guard descriptor >= 0 else { return false }
-            defer { _ = Platform.close(descriptor) }
-            return PortReservation.bind(descriptor, to: address)
+        return NetworkAddress.resolve(host, 0).contains { address in
+            guard let socket = try? StreamSocket.open(for: address) else { return false }
+            defer { Descriptor.close(socket) }
+            return (try? StreamSocket.bind(socket, to: address)) != nil
         }
     }
 
@@ -90,25 +80,9 @@ package enum MachineProbe {
 
     /// Whether users other than the owner may read or write the file.
     package static func isOpenToOthers(_ path: String) -> Bool {
-        var status = stat()
-        return unsafe lstat(path, &status) == 0 && status.st_mode & 0o077 != 0
+        (FileStatus(path, followingLink: false)?.mode ?? 0) & 0o077 != 0
     }
 
-    /// The time of this machine's clock, in seconds.
-    package static var time: Double {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
-    }
-
-    /// How many files a process may open.
-    package static var openFilesMax: Int {
-        var limit = rlimit()
-        #if canImport(Glibc)
-            let result = unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-        #else
-            let result = unsafe getrlimit(RLIMIT_NOFILE, &limit)
-        #endif
-        return result == 0 ? Int(clamping: limit.rlim_cur) : 1 << 20
-    }
+    package static var time: Double { WallClock.seconds() }
+    package static var openFilesMax: Int { OwnProcess.openFilesMax }
 }

@@ -1,6 +1,7 @@
 package import AviaryRecords
 package import Configuration
 package import EnsemblePlan
+package import Messages
 package import ServerProbes
 package import Storage
 
@@ -52,6 +53,18 @@ package struct ClockFact: Equatable, Sendable {
     }
 }
 
+/// A server of another ensemble that listens at a port.
+package struct PortHolder: Equatable, Sendable {
+    package let name: String
+    /// The command that stops it.
+    package let remedy: Remedy
+
+    package init(server: Int, of ensemble: String) {
+        name = "server \(server) of \(ensemble)"
+        remedy = Remedy(.down, ["--ensemble", ensemble])
+    }
+}
+
 /// The state of one server: its process, its files, and its host.
 package struct ServerFacts: Equatable, Sendable {
     /// A port that another program listens on.
@@ -60,10 +73,9 @@ package struct ServerFacts: Equatable, Sendable {
         package var name: String
         /// The port number.
         package var port: Int
-        /// The server of another ensemble that uses the port, with the command that stops it; nil
-        /// if there is none.
-        package var holder: String?
-        package init(name: String, port: Int, holder: String? = nil) {
+        /// The server of another ensemble that uses the port; nil if there is none.
+        package var holder: PortHolder?
+        package init(name: String, port: Int, holder: PortHolder? = nil) {
             self.name = name
             self.port = port
             self.holder = holder

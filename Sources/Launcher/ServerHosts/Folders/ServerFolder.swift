@@ -26,7 +26,7 @@ package struct ServerFolder: Sendable {
     ) {
         self.init(
             server, of: spec, in: folder, given: given,
-            at: ListeningSite.site(of: server, in: spec))
+            at: Sites.site(of: server, in: spec, folder: folder))
     }
 
     private init(

@@ -5,14 +5,6 @@ internal import ServerProbes
 package import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Small files that are always complete: a reader finds the old or the new content, even while
 /// another process writes.
 ///
@@ -90,28 +82,27 @@ protocol PrivateFileSystem {
 
 extension POSIXFileSystem: PrivateFileSystem {
     package func createPrivately(_ path: String) throws(StorageError) {
-        let flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC
-        let descriptor = Platform.open(path, flags, 0o600)
-        guard descriptor >= 0 else {
-            throw failure("cannot be created", path)
+        do {
+            Descriptor.close(try Descriptor.open(path, [.write, .create, .exclusive], mode: 0o600))
+        } catch {
+            throw failure(error, path)
         }
-        _ = Platform.close(descriptor)
     }
 
     func makeDirectoryPrivately(_ path: String) throws(StorageError) {
-        guard unsafe mkdir(path, mode_t(0o700)) == 0 || errno == EEXIST else {
-            throw failure("cannot be created", path)
+        do { try Files.makeDirectory(path, mode: 0o700) } catch {
+            if error != .exists { throw failure(error, path) }
         }
     }
 
-    private func failure(_ message: String, _ path: String) -> StorageError {
+    private func failure(_ error: SystemError, _ path: String) -> StorageError {
         let code: StorageError.Code =
-            switch errno {
-            case ENOENT, ENOTDIR: .notFound
-            case ENOSPC, EDQUOT: .noSpace
-            case EACCES, EPERM, EROFS: .permission
+            switch error {
+            case .notFound, .notDirectory: .notFound
+            case .noSpace, .overQuota: .noSpace
+            case .accessDenied, .notPermitted, .readOnly: .permission
             default: .inputOutput
             }
-        return StorageError(code, "\(message) (\(Platform.text(of: errno)))", path: path)
+        return StorageError(code, "cannot be created (\(error))", path: path)
     }
 }

@@ -1,5 +1,6 @@
 import EnsemblePlan
 package import Formats
+package import Messages
 internal import Specs
 import Storage
 
@@ -145,10 +146,10 @@ package struct MergedLog {
     /// Returns the last line since the server's last start that says what went wrong.
     ///
     /// A paused server writes nothing; for it, the result says that it is paused.
-    package static func reason(of server: ServerFolder) -> String {
+    package static func reason(of server: ServerFolder) -> Message {
         let id = server.server.id
         guard !server.isPaused else {
-            return "it is paused, and 'aviary resume \(id)' lets it continue"
+            return "it is paused, and '\(run: .resume, id)' lets it continue"
         }
         guard let file = try? server.fileSystem.open(server.logPath, .read),
             let size = try? file.size()
@@ -160,7 +161,7 @@ package struct MergedLog {
             lines.last {
                 $0.contains("ERROR") || $0.contains("error") || $0.contains("Fatal")
             } ?? lines.last { $0.contains("WARN") } ?? lines.last { isComplaint($0) }
-        return String(telling ?? lines.last ?? "it has said nothing since it was started")
+        return Message(String(telling ?? lines.last ?? "it has said nothing since it was started"))
     }
 
     /// Whether a line is a typical complaint of a program that is not a server.

@@ -1,13 +1,5 @@
 internal import ServerProbes
-import SystemCalls
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+package import SystemCalls
 
 /// A port that is bound before its server starts, and then passed to the server.
 ///
@@ -35,7 +27,7 @@ package struct PortReservation {
         // The system takes a port back that it has chosen itself when the socket stops listening. So
         // bind its number again.
         for _ in 0..<10 {
-            guard let chosen = bind(0, isLoopback) else { return nil }
+            guard let chosen = try? bind(0, isLoopback) else { return nil }
             chosen.close()
             if let free = bindUnanswered(chosen.port, isLoopback) { return free }
         }
@@ -46,69 +38,47 @@ package struct PortReservation {
     ///
     /// The ensemble needs its server more than it needs a port of its own.
     package static func takeBack(_ port: Int, isLoopback: Bool) -> PortReservation? {
-        bind(port, isLoopback)
+        try? bind(port, isLoopback)
+    }
+
+    /// Whether only root may open the port.
+    package static func isForbidden(_ port: Int) -> Bool {
+        do { try bind(port, true).close() } catch { return error == .accessDenied }
+        return false
     }
 
     /// Whether a program accepts connections at this port of a loopback address.
     package static func isAnswered(_ port: Int, at address: String) -> Bool {
-        guard port != 0, let place = FourLetterClient.resolve(address, port).first else {
-            return false
-        }
-        let descriptor = Platform.connectWithoutWaiting(place)
-        guard descriptor >= 0 else { return false }
-        defer { _ = Platform.close(descriptor) }
-        var polled = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-        return unsafe poll(&polled, 1, 100) == 1 && Platform.failure(of: descriptor) == 0
+        guard port != 0, let place = NetworkAddress.resolve(address, port).first,
+            let socket = try? StreamSocket.connect(to: place, seconds: 0.1)
+        else { return false }
+        Descriptor.close(socket)
+        return true
     }
 
     private static func bindUnanswered(_ port: Int, _ isLoopback: Bool) -> PortReservation? {
         #if canImport(Darwin)
             // Unlike Linux, this system binds one address beside a listener at all addresses.
-            if isAnswered(port, at: "127.0.0.1") {
-                errno = EADDRINUSE
-                return nil
-            }
+            if isAnswered(port, at: "127.0.0.1") { return nil }
         #endif
-        guard let bound = bind(port, isLoopback) else { return nil }
+        guard let bound = try? bind(port, isLoopback) else { return nil }
         guard isAnswered(port, at: "::1") else { return bound }
         bound.close()
-        errno = EADDRINUSE
         return nil
     }
 
-    private static func bind(_ port: Int, _ isLoopback: Bool) -> PortReservation? {
-        let descriptor = socket(AF_INET, Platform.streamSocket, 0)
-        guard descriptor >= 0 else { return nil }
-        set(SO_REUSEADDR, true, on: descriptor)
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = UInt16(truncatingIfNeeded: port).bigEndian
-        address.sin_addr.s_addr = isLoopback ? UInt32(0x7f00_0001).bigEndian : 0
-        let length = socklen_t(MemoryLayout<sockaddr_in>.size)
-        // The types of BSD socket addresses are designed to be cast to each other.
-        let result = unsafe withUnsafePointer(to: &address) {
-            unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                unsafe Platform.bind(descriptor, $0, length)
-            }
-        }
-        guard result == 0, isExclusive(descriptor) else {
-            _ = Platform.close(descriptor)
-            return nil
-        }
-        var bound = sockaddr_in()
-        var size = length
-        _ = unsafe withUnsafeMutablePointer(to: &bound) {
-            unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                unsafe getsockname(descriptor, $0, &size)
-            }
-        }
-        // Use a high number, and close the descriptor in every child except the server that needs
-        // it.
-        let kept = fcntl(descriptor, F_DUPFD_CLOEXEC, 100)
-        _ = Platform.close(descriptor)
-        guard kept >= 0 else { return nil }
+    private static func bind(_ port: Int, _ isLoopback: Bool) throws(SystemError) -> PortReservation
+    {
+        let address = NetworkAddress(isLoopback: isLoopback, port: port)
+        let socket = try StreamSocket.open(for: address)
+        defer { Descriptor.close(socket) }
+        StreamSocket.set(.reuseAddress, true, on: socket)
+        try StreamSocket.bind(socket, to: address)
+        try makeExclusive(socket)
+        // A high number leaves the low ones free for what a server inherits.
         return PortReservation(
-            descriptor: kept, port: Int(UInt16(bigEndian: bound.sin_port)))
+            descriptor: try Descriptor.copy(socket, lowest: 100),
+            port: StreamSocket.port(of: socket))
     }
 
     /// Prevents any other socket from binding the port, as long as this one is open.
@@ -118,26 +88,42 @@ package struct PortReservation {
     /// open it. So this socket listens for a moment, and its address cannot be reused from then on.
     /// The server allows that again when it listens (InheritedSockets). On platforms where a socket
     /// does not stay bound after it has listened, nothing is done.
-    private static func isExclusive(_ descriptor: CInt) -> Bool {
-        #if canImport(Darwin)
-            return true
-        #else
-            guard listen(descriptor, 1) == 0 else { return false }
+    private static func makeExclusive(_ socket: CInt) throws(SystemError) {
+        #if !canImport(Darwin)
+            try StreamSocket.listen(socket, backlog: 1)
             // This must come first: a socket that was bound before could listen in between.
-            set(SO_REUSEADDR, false, on: descriptor)
-            _ = shutdown(descriptor, CInt(SHUT_RD))
-            return true
+            StreamSocket.set(.reuseAddress, false, on: socket)
+            StreamSocket.stopReceiving(socket)
         #endif
     }
 
     /// Lets this process listen at the port although earlier connections to it are still closing.
-    package func prepareToListen() { PortReservation.set(SO_REUSEADDR, true, on: descriptor) }
+    package func prepareToListen() { StreamSocket.set(.reuseAddress, true, on: descriptor) }
 
-    /// Sets or clears an option of a socket.
-    static func set(_ option: CInt, _ isSet: Bool, on descriptor: CInt) {
-        var value: CInt = isSet ? 1 : 0
-        unsafe setsockopt(
-            descriptor, SOL_SOCKET, option, &value, socklen_t(MemoryLayout<CInt>.size))
+    /// Binds the port at one address instead of all.
+    ///
+    /// No other program can take the port in between: the new socket is bound while the first one
+    /// still is. The descriptor stays the same, so its owner can close it as before.
+    package func move(to host: String) throws(SystemError) {
+        guard let address = NetworkAddress.resolve(host, port).first else {
+            throw .addressUnavailable
+        }
+        let new = try StreamSocket.open(for: address)
+        defer { Descriptor.close(new) }
+        // Sockets of one user may share a port if all of them have this option.
+        StreamSocket.set(.reusePort, true, on: descriptor)
+        StreamSocket.set(.reusePort, true, on: new)
+        // Earlier connections to the port may still be closing.
+        StreamSocket.set(.reuseAddress, true, on: new)
+        try StreamSocket.bind(new, to: address)
+        StreamSocket.set(.reusePort, false, on: new)
+        StreamSocket.set(.reuseAddress, false, on: new)
+        // A server that has just been started holds a copy of the first socket until the system has
+        // loaded its program. That must not keep this server from listening.
+        StreamSocket.set(.reusePort, false, on: descriptor)
+        StreamSocket.set(.reuseAddress, true, on: descriptor)
+        try Descriptor.copy(new, to: descriptor)
+        Descriptor.setInherited(false, descriptor)
     }
 
     /// Returns the same socket for a server that others reach at another port, through a detour.
@@ -146,7 +132,7 @@ package struct PortReservation {
     }
 
     /// Closes the launcher's copy of the socket; a server that has inherited the socket keeps it.
-    package func close() { _ = Platform.close(descriptor) }
+    package func close() { Descriptor.close(descriptor) }
 }
 
 /// A port at which the servers of an ensemble reach each other.

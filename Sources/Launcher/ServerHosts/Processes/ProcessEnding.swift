@@ -1,42 +1,34 @@
 // How child processes have ended, for messages about servers that do not run.
 
+package import Messages
 internal import ServerProbes
 package import Storage
 internal import Synchronization
 package import SystemCalls
 
-#if canImport(Darwin)
-    package import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    package import Musl
-#endif
-
 extension ProcessEnding {
-    private static let all: Mutex<[Int32: ProcessEnding]> = Mutex([:])
+    /// The most endings that are remembered; an older one is of a server that runs again.
+    private static let countMax = 256
+    private static let recent = Mutex<[(pid: Int32, ending: ProcessEnding)]>([])
 
-    /// Records how child processes have ended.
+    /// Collects all children that have ended, and remembers how.
     package static func reap() {
-        var status: CInt = 0
-        while true {
-            let pid = unsafe waitpid(-1, &status, WNOHANG)
-            guard pid > 0 else { return }
-            let ending = ProcessEnding(waitStatus: status)
-            all.withLock { $0[pid] = ending }
+        while let found = try? Processes.collect(-1) {
+            recent.withLock { $0 = $0.suffix(countMax - 1) + [found] }
         }
     }
 
     /// Returns how a child of this process has ended; nil if it is no child, or still runs.
-    package static func of(_ pid: Int32) -> ProcessEnding? { all.withLock { $0[pid] } }
+    package static func of(_ pid: Int32) -> ProcessEnding? {
+        recent.withLock { $0.last { $0.pid == pid }?.ending }
+    }
 }
 
 extension ServerFolder {
     /// Returns what the server has logged since its last start, and how it has ended.
     ///
-    /// `binary` is what it was started from; nil stands for the launcher itself.
-    package func account(of binary: String?) -> String {
-        let name = binary ?? "it"
+    /// `name` is what the sentence calls the server, such as its binary.
+    package func account(of name: String) -> Message {
         let words = MergedLog.reason(of: self)
         guard ServerProcess(self).pid == nil else { return "\(name) runs: \(words)" }
         let ending = ending.map { " \($0.text)" } ?? ""
@@ -45,7 +37,7 @@ extension ServerFolder {
 
     /// The ending as text: "was killed by signal 9 (Killed)", or "has ended with exit status 1: "
     /// and the last log line.
-    package var endingText: String {
+    package var endingText: Message {
         switch ending {
         case .killed(let signal)?: "was killed \(ProcessEnding.killed(signal: signal).text)"
         case .exited(let status)?:
@@ -64,13 +56,13 @@ extension ServerFolder {
     private var ending: ProcessEnding? {
         let bytes = (try? AtomicFile.read(pidPath, in: POSIXFileSystem())) ?? nil
         let digits = (bytes ?? []).prefix { $0 >= 48 && $0 <= 57 }
-        guard let pid = pid_t(String(decoding: digits, as: UTF8.self)) else { return nil }
+        guard let pid = Int32(String(decoding: digits, as: UTF8.self)) else { return nil }
         // The lock of a running server is released a moment before the system reports how it has
         // ended.
         for _ in 0..<10 {
             ProcessEnding.reap()
             if let ending = ProcessEnding.of(pid) { return ending }
-            if kill(pid, 0) != 0 { return nil }
+            if !Processes.exists(pid) { return nil }
             MonotonicClock.sleep(milliseconds: 5)
         }
         return nil
@@ -93,22 +85,4 @@ extension ServerFolder {
         // If the mark is too large, the log was truncated.
         return mark <= size ? mark : 0
     }
-}
-
-extension LocalProcess {
-    /// The former interface of `Processes.spawn`.
-    package static func spawn(
-        _ binary: String, _ arguments: [String], adding entries: [String],
-        _ inherited: [(from: CInt, to: CInt)], sharesTerminal: Bool = false,
-        resetting more: [CInt] = [], group: Int32? = nil
-    ) -> (pid: Int32, failure: CInt) {
-        do {
-            let pid = try Processes.spawn(
-                binary, arguments, adding: entries, inherited, sharesTerminal: sharesTerminal,
-                resetting: more.map(Signal.init), group: group)
-            return (pid, 0)
-        } catch { return (0, error.number) }
-    }
-
-    package static var inheritable: [CInt] { Descriptor.inheritable }
 }

@@ -9,14 +9,6 @@ internal import Specs
 internal import Synchronization
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A connection to a server's admin port, through a program such as `docker exec` or `ssh`.
 ///
 /// It stays open between questions, because starting the program costs more than a question.
@@ -84,7 +76,7 @@ package final class AdminLine: Sendable {
                 let isNew = program == nil
                 if isNew { program = ChildProgram(command, input: -1) }
                 guard let input = program?.input, let output = program?.output else { return nil }
-                if HostConnection.send(Array(request.utf8), to: input, seconds: seconds),
+                if StreamSocket.sendAll(Array(request.utf8), to: input, seconds: seconds),
                     let answer = AdminLine.receive(output, seconds: seconds)
                 {
                     return answer
@@ -100,18 +92,14 @@ package final class AdminLine: Sendable {
     private static func receive(_ output: CInt, seconds: Double) -> String? {
         let end = MonotonicClock.seconds() + seconds
         var received: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
+
         while received.count <= answerSizeMax {
             if let body = body(of: received) { return body }
-            var polled = pollfd(fd: output, events: Int16(POLLIN), revents: 0)
-            let left = Int((end - MonotonicClock.seconds()) * 1000)
-            guard left > 0 else { return nil }
-            let count = unsafe poll(&polled, 1, CInt(clamping: left))
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return nil }
-            let size = Platform.read(output, &chunk)
-            guard size > 0 else { return nil }
-            received += chunk[..<size]
+            let left = end - MonotonicClock.seconds()
+            guard left > 0, !Descriptor.wait(toRead: [output], seconds: left).isEmpty,
+                let chunk = try? Descriptor.read(output), !chunk.isEmpty
+            else { return nil }
+            received += chunk
         }
         return nil
     }

@@ -3,14 +3,6 @@
 internal import ServerProbes
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The output and the exit code of a program.
 package struct CommandResult {
     /// Standard output.
@@ -60,7 +52,7 @@ package enum Command {
 ///
 /// The input is a socket, because a write to a pipe without a reader raises a signal.
 struct ChildProgram: ~Copyable {
-    let pid: pid_t
+    let pid: Int32
     /// The descriptor for reading its standard output.
     let output: CInt
     /// The descriptor for reading its standard error.
@@ -77,44 +69,34 @@ struct ChildProgram: ~Copyable {
     /// If `input` is nil, its standard input is empty. If `input` is -1, it comes from
     /// `self.input`.
     init?(_ words: [String], input given: CInt? = nil) {
-        var out: [CInt] = [-1, -1], err: [CInt] = [-1, -1], into: [CInt] = [-1, -1]
-        let hasPipes = unsafe (pipe(&out) == 0 && pipe(&err) == 0)
-        if hasPipes, given == -1 { into = Platform.socketPair() ?? into }
-        guard hasPipes, given != -1 || into[0] >= 0 else {
-            for descriptor in out + err where descriptor >= 0 { _ = Platform.close(descriptor) }
-            return nil
-        }
-        var ours = [out[0], err[0]]
-        if into[1] >= 0 { ours.append(into[1]) }
-        for descriptor in ours { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
-        var inherited: [(from: CInt, to: CInt)] = [(out[1], 1), (err[1], 2)]
-        if let given { inherited.append((given == -1 ? into[0] : given, 0)) }
-        let (pid, failure) = LocalProcess.spawn("/usr/bin/env", words, adding: [], inherited)
-        for descriptor in [out[1], err[1], into[0]] where descriptor >= 0 {
-            _ = Platform.close(descriptor)
-        }
-        guard failure == 0 else {
-            for descriptor in ours { _ = Platform.close(descriptor) }
+        guard let out = try? Descriptor.makePipe() else { return nil }
+        let err = (try? Descriptor.makePipe()) ?? (read: -1, write: -1)
+        let into = (given == -1 ? try? StreamSocket.makePair() : nil) ?? (-1, -1)
+        defer { [out.write, err.write, into.0].forEach(Descriptor.close) }
+        var inherited: [(from: CInt, to: CInt)] = [(out.write, 1), (err.write, 2)]
+        if let given { inherited.append((given == -1 ? into.0 : given, 0)) }
+        guard inherited.allSatisfy({ $0.from >= 0 }),
+            let pid = try? Processes.spawn("/usr/bin/env", words, inherited)
+        else {
+            [out.read, err.read, into.1].forEach(Descriptor.close)
             return nil
         }
         self.pid = pid
-        output = out[0]
-        errors = err[0]
-        input = into[1]
+        output = out.read
+        errors = err.read
+        input = into.1
     }
 
     deinit {
-        for descriptor in [output, errors, input] where descriptor >= 0 {
-            _ = Platform.close(descriptor)
-        }
+        for descriptor in [output, errors, input] { Descriptor.close(descriptor) }
         // Without input the program normally ends by itself. The signal is for one that hangs, and
         // does no harm otherwise.
-        if !isReaped { kill(pid, SIGTERM) }
+        if !isReaped { try? Signal.terminate.send(to: pid) }
     }
 
     /// Closes the program's standard input.
     mutating func closeInput() {
-        if input >= 0 { _ = Platform.close(input) }
+        Descriptor.close(input)
         input = -1
     }
 
@@ -125,22 +107,18 @@ struct ChildProgram: ~Copyable {
         var open: [CInt] = [output, errors]
         let end = MonotonicClock.seconds() + seconds
         while open.contains(where: { $0 >= 0 }) {
-            var polled = open.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-            let left = (end - MonotonicClock.seconds()) * 1000
+            let left = end - MonotonicClock.seconds()
             guard left > 0 else { break }
-            let count = unsafe poll(
-                &polled, nfds_t(polled.count), CInt(clamping: Int(left.rounded(.up))))
-            guard count >= 0 || errno == EINTR else { break }
-            guard count > 0 else { continue }
-            for place in 0..<2 where polled[place].revents != 0 {
-                var buffer = [UInt8](repeating: 0, count: 65536)
-                let count = Platform.read(open[place], &buffer)
-                if count > 0 { texts[place] += buffer[..<count] } else { open[place] = -1 }
+            let ready = Descriptor.wait(toRead: open, seconds: left)
+            for index in 0..<2 where ready.contains(open[index]) {
+                let chunk = (try? Descriptor.read(open[index])) ?? []
+                texts[index] += chunk
+                if chunk.isEmpty { open[index] = -1 }
             }
         }
         var code = ended(before: end)
         if code == nil {
-            kill(pid, SIGKILL)
+            try? Signal.kill.send(to: pid)
             _ = ended(before: .infinity)
             texts[1] += Array("\nstill running after \(Int(seconds)) s\n".utf8)
             code = CommandResult.tookTooLong
@@ -154,10 +132,9 @@ struct ChildProgram: ~Copyable {
     /// Returns the exit code; nil if the program still runs at `end`, 127 if the code is unknown.
     private func ended(before end: Double) -> Int32? {
         while true {
-            var status: CInt = 0
-            let found = unsafe waitpid(pid, &status, WNOHANG)
-            if found == pid { return ProcessEnding(waitStatus: status).code }
-            if found < 0, errno != EINTR {
+            do {
+                if let found = try Processes.collect(pid) { return found.ending.code }
+            } catch {
                 // Another task that collects all ended children was faster. It records the ending
                 // at once.
                 for _ in 0..<100 {

@@ -1,12 +1,5 @@
 internal import Synchronization
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The properties of this machine's container engine that decide how to start a container.
 package struct ContainerEngine: Equatable {
@@ -28,7 +21,7 @@ package struct ContainerEngine: Equatable {
 
     /// The options of `docker run` that let the server use its folders.
     package var userOptions: [String] {
-        var words = ["--user", isRootless ? "0:0" : "\(getuid()):\(getgid())"]
+        var words = ["--user", isRootless ? "0:0" : "\(OwnProcess.user):\(OwnProcess.group)"]
         if remapsUsers, !isRootless { words += ["--userns", "host"] }
         // Labels would change the user's own folders, where another program may need other labels.
         if hasSELinux { words += ["--security-opt", "label=disable"] }

@@ -9,17 +9,8 @@ internal import Storage
 internal import Synchronization
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
-/// Docker on this machine.
+/// The containers of one ensemble on this machine.
 final class ContainerSite: ServerSite {
-    static let shared = ContainerSite()
 
     let fileSystem: any FileSystem = POSIXFileSystem()
     var clientHost: String? { "localhost" }
@@ -31,7 +22,7 @@ final class ContainerSite: ServerSite {
     /// A new look takes as long as starting the engine's client twice.
     private struct Inventory {
         var time = -1.0
-        var ensemble = ""
+
         var pids: [String: Int32] = [:]
         /// The processes of paused containers.
         ///
@@ -58,7 +49,7 @@ final class ContainerSite: ServerSite {
     func pid(of folder: ServerFolder) -> Int32? {
         seen.withLock { inventory in
             let now = MonotonicClock.seconds()
-            if inventory.ensemble != folder.ensemblePath || now - inventory.time > 0.15 {
+            if now - inventory.time > 0.15 {
                 inventory = ContainerSite.look(folder.ensemblePath)
                 inventory.time = now
             }
@@ -70,7 +61,7 @@ final class ContainerSite: ServerSite {
 
     /// Returns the processes of running containers, by the folders of their servers.
     private static func look(_ ensemble: String) -> Inventory {
-        var found = Inventory(ensemble: ensemble)
+        var found = Inventory()
         let list = docker(["ps", "-q", "--filter", "label=aviary.ensemble=\(ensemble)"])
         let ids = list.output.split(separator: "\n").map(String.init)
         guard list.code == 0 else {
@@ -111,20 +102,20 @@ final class ContainerSite: ServerSite {
         return usage
     }
 
-    func signal(_ number: CInt, to folder: ServerFolder) -> Bool {
-        guard number != 0 else { return pid(of: folder) != nil }
+    func signal(_ signal: Signal, to folder: ServerFolder) -> Bool {
+        guard signal != .probe else { return pid(of: folder) != nil }
         defer { forget() }
         guard let id = ContainerSite.containers(folder, all: false).first else { return false }
         func tell(_ words: String...) -> Bool { ContainerSite.docker(words + [id]).code == 0 }
         // Docker never restarts a container that has received a signal by 'docker kill'.
-        if number == SIGSTOP { return tell("pause") }
+        if signal == .stop { return tell("pause") }
         let isFrozen = tell("unpause")
-        if number == SIGCONT {
+        if signal == .resume {
             // An earlier release paused servers with a signal.
             let hasSignal = pid(of: folder).flatMap(ProcessUsage.of)?.isPaused ?? false
             return isFrozen || !hasSignal || tell("kill", "--signal", "CONT")
         }
-        return tell("kill", "--signal", SignalName.of(number) ?? String(number))
+        return tell("kill", "--signal", signal.name ?? String(signal.number))
     }
 
     /// Removes a container that the engine is about to restart.
@@ -163,7 +154,8 @@ final class ContainerSite: ServerSite {
             "--env", "ZOO_MY_ID=\(server.id)", "--env", "AVIARY_LOG_FILE=\(folder.logPath)",
             "--health-cmd", "aviary health --live --server localhost:\(server.ports.client)",
         ]
-        for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"] where unsafe getenv(name) != nil {
+        for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"] where ProcessEnvironment[name] != nil
+        {
             words += ["--env", name]
         }
         words += ContainerEngine.current.userOptions

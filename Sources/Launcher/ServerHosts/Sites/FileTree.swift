@@ -2,14 +2,6 @@ import ServerProbes
 package import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Whole directories.
 package enum FileTree {
     /// Deletes a file or a directory on any host; does nothing if there is none.
@@ -25,15 +17,15 @@ package enum FileTree {
     package static func remove(
         _ path: String, in fileSystem: POSIXFileSystem
     ) throws(StorageError) {
-        var status = stat()
+
         // Do not follow links: their targets do not belong to the ensemble.
-        if unsafe lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
+        if FileStatus(path, followingLink: false)?.kind == .directory {
             for name in try fileSystem.list(path) {
                 try remove(path + "/" + name, in: fileSystem)
             }
-            guard unsafe rmdir(path) == 0 else {
+            do { try Files.removeDirectory(path) } catch {
                 throw StorageError(
-                    .permission, "cannot be removed (\(Platform.text(of: errno)))", path: path)
+                    .permission, "cannot be removed (\(error))", path: path)
             }
         } else {
             try fileSystem.remove(path)

@@ -6,21 +6,13 @@ internal import ServerProbes
 package import Specs
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// An open connection to HostService on a host.
 package struct HostConnection: ~Copyable {
     private var child: ChildProgram
     private var received: [UInt8] = []
     private let host: String
 
-    private static let patienceSeconds = 30.0
+    private static let timeoutSeconds = 30.0
 
     /// Connects, and copies the program to the host if it is missing there.
     package init(
@@ -72,7 +64,7 @@ package struct HostConnection: ~Copyable {
     /// Starts the program on the host, and waits for its greeting for at most `seconds`.
     static func greeted(
         _ words: [String], _ program: HostProgram, _ host: String,
-        seconds: Double = patienceSeconds
+        seconds: Double = timeoutSeconds
     ) throws(Refusal) -> ChildProgram {
         let command = HostProgram.shell(
             "exec \(HostProgram.quoted(program.remotePath)) host-service")
@@ -81,7 +73,7 @@ package struct HostConnection: ~Copyable {
 
     /// Starts a service by this command, and waits for its greeting.
     private static func greeted(
-        _ words: [String], seconds: Double = patienceSeconds
+        _ words: [String], seconds: Double = timeoutSeconds
     ) throws(Refusal) -> ChildProgram {
         guard let child = ChildProgram(words, input: -1) else {
             throw Refusal(text: "\(words[0]) cannot be started: is it installed?", isMissing: false)
@@ -134,7 +126,7 @@ package struct HostConnection: ~Copyable {
 
     /// Sends a question and waits for the answer.
     package mutating func ask(
-        _ question: HostMessage, seconds: Double = patienceSeconds
+        _ question: HostMessage, seconds: Double = timeoutSeconds
     ) throws(LauncherError) -> HostMessage {
         guard HostConnection.send(question.bytes, to: child.input) else {
             throw LauncherError("\(host): the connection is lost")
@@ -143,48 +135,28 @@ package struct HostConnection: ~Copyable {
     }
 
     /// Sends all bytes; returns false if that fails or takes too long.
-    static func send(
-        _ bytes: [UInt8], to descriptor: CInt, seconds: Double = patienceSeconds
-    ) -> Bool {
-        let end = MonotonicClock.seconds() + seconds
-        _ = fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) | O_NONBLOCK)
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = Platform.sendSome(rest, to: descriptor)
-            if count > 0 {
-                rest = rest.dropFirst(count)
-                continue
-            }
-            guard count < 0, [EAGAIN, EINTR].contains(errno) else { return false }
-            var polled = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-            let left = Int((end - MonotonicClock.seconds()) * 1000)
-            guard left > 0 else { return false }
-            _ = unsafe poll(&polled, 1, CInt(clamping: left))
-        }
-        return true
+    static func send(_ bytes: [UInt8], to socket: CInt) -> Bool {
+        StreamSocket.sendAll(bytes, to: socket, seconds: timeoutSeconds)
     }
 
     private static func receive(
         _ descriptor: CInt, _ received: inout [UInt8], isFirst: Bool = false,
-        seconds: Double = patienceSeconds
+        seconds: Double = timeoutSeconds
     ) throws(LauncherError) -> HostMessage {
         let end = MonotonicClock.seconds() + seconds
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
+
         while true {
             if !isFirst || HostConnection.skipLogin(&received) {
                 if let message = try HostMessage.take(from: &received) { return message }
             }
-            var polled = [pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)]
-            let left = Int((end - MonotonicClock.seconds()) * 1000)
-            let answered = left > 0 ? unsafe poll(&polled, 1, CInt(left)) : 0
-            if answered < 0, errno == EINTR { continue }
-            guard answered != 0 else {
+            let left = end - MonotonicClock.seconds()
+            guard left > 0, !Descriptor.wait(toRead: [descriptor], seconds: left).isEmpty else {
                 throw LauncherError("no answer within \(Int(seconds)) s")
             }
-            let count = Platform.read(descriptor, &chunk)
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw LauncherError("the connection is lost") }
-            received += chunk[..<count]
+            guard let chunk = try? Descriptor.read(descriptor), !chunk.isEmpty else {
+                throw LauncherError("the connection is lost")
+            }
+            received += chunk
         }
     }
 }
@@ -200,14 +172,9 @@ package struct HostProgram {
 
     package init(_ path: String, directory: String) {
         self.path = path
-        var status = stat()
-        _ = unsafe stat(path, &status)
-        #if canImport(Darwin)
-            let time = status.st_mtimespec
-        #else
-            let time = status.st_mtim
-        #endif
-        let mark = "\(status.st_size)-\(time.tv_sec)-\(time.tv_nsec)"
+        let status = FileStatus(path)
+        let time = status?.modified ?? (0, 0)
+        let mark = "\(status?.size ?? 0)-\(time.0)-\(time.1)"
         remotePath = "\(directory)/bin/aviary-\(mark)"
     }
 
@@ -225,9 +192,11 @@ package struct HostProgram {
     ///
     /// Several launchers can do this at once.
     func put(on host: String, _ ssh: [String]) throws(LauncherError) {
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw LauncherError("\(path): \(Platform.text(of: errno))") }
-        defer { _ = Platform.close(descriptor) }
+        let descriptor: CInt
+        do { descriptor = try Descriptor.open(path) } catch {
+            throw LauncherError("\(path): \(error)")
+        }
+        defer { Descriptor.close(descriptor) }
         let target = HostProgram.quoted(remotePath)
         let folder = HostProgram.quoted(String(remotePath.prefix(upTo: lastSlash)))
         // With SELinux, systemd starts no program below /var/lib without this label.

@@ -4,14 +4,6 @@
 package import Messages
 internal import Specs
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A question or an answer.
 package struct HostMessage: Equatable {
     /// The words.

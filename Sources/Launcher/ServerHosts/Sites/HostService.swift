@@ -111,14 +111,13 @@ package struct HostService {
                 String(usage.residentBytes), usage.isPaused ? "1" : "0",
             ])
         case ("signal", 4):
-            guard let id = Int(words[2]), let number = SignalName.number(words[3]) else {
+            guard let id = Int(words[2]), let signal = Signal(name: words[3]) else {
                 return nil
             }
             let process = LocalProcess(path: words[1], id: id)
             let unit = SystemdService(path: words[1], id: id)
             let isDone =
-                try number == Signal.terminate.number && unit.isInstalled
-                ? unit.stop() : process.signal(number)
+                try signal == .terminate && unit.isInstalled ? unit.stop() : process.signal(signal)
             return HostMessage(words: ["ok", isDone ? "1" : "0"])
         case ("start", 4...):
             guard let id = Int(words[2]) else { return nil }

@@ -4,14 +4,6 @@ internal import Specs
 internal import Synchronization
 import SystemCalls
 
-#if canImport(Darwin)
-    package import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    package import Musl
-#endif
-
 /// The process of one server on this machine, in its own session.
 ///
 /// The pid file is locked. The server inherits the lock and holds it until it ends, so the lock
@@ -36,7 +28,7 @@ package struct LocalProcess {
     private var logPath: String { path + "/server.log" }
 
     /// Process groups that were told to end, by the folders of their servers.
-    private static let ending: Mutex<[String: Set<pid_t>]> = Mutex([:])
+    private static let ending: Mutex<[String: Set<Int32>]> = Mutex([:])
 
     /// The process id; nil if the server does not run.
     var pid: Int32? { holder ?? leftover }
@@ -52,43 +44,41 @@ package struct LocalProcess {
     }
 
     private var holder: Int32? {
-        let descriptor = unsafe open(pidPath, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        defer { _ = Platform.close(descriptor) }
-        if flock(descriptor, LOCK_SH | LOCK_NB) == 0 { return nil }
+        guard let descriptor = try? Descriptor.open(pidPath) else { return nil }
+        defer { Descriptor.close(descriptor) }
+        if Descriptor.tryLock(descriptor, isShared: true) { return nil }
         let holders = LockHolders(of: descriptor)
         // The file is locked and empty: the server is starting, and writes its process id in a
         // moment.
         for _ in 0..<200 {
-            var buffer = [UInt8](repeating: 0, count: 32)
-            let count = unsafe pread(descriptor, &buffer, buffer.count, 0)
-            let digits = buffer[..<max(0, count)].prefix { $0 >= 48 && $0 <= 57 }
+            let bytes = (try? Descriptor.read(descriptor, count: 32, at: 0)) ?? []
+            let digits = bytes.prefix { $0 >= 48 && $0 <= 57 }
             if let pid = Int32(String(decoding: digits, as: UTF8.self)) {
                 // The script may have ended, while another process still holds the lock.
                 return holders?.contains(pid) == false ? holders?.all.first ?? pid : pid
             }
-            if flock(descriptor, LOCK_SH | LOCK_NB) == 0 { return nil }
+            if Descriptor.tryLock(descriptor, isShared: true) { return nil }
             MonotonicClock.sleep(milliseconds: 5)
         }
         return nil
     }
 
     /// Sends a signal; returns false if the server does not run.
-    ///
-    /// Signal 0 only checks whether this user may send one.
     @discardableResult
-    func signal(_ number: CInt) throws(LauncherError) -> Bool {
+    func signal(_ signal: Signal) throws(LauncherError) -> Bool {
         guard let pid else { return false }
-        let targets = number == 0 ? [pid] : targets(of: pid)
-        if number == SIGTERM || number == SIGKILL {
+        let targets = signal == .probe ? [pid] : targets(of: pid)
+        if signal == .terminate || signal == .kill {
             let groups = targets.filter { $0 < 0 }.map { -$0 }
             LocalProcess.ending.withLock { $0[path, default: []].formUnion(groups) }
         }
         var isDone = false
         for target in targets {
-            if kill(target, number) == 0 {
+            do {
+                try signal.send(to: target)
                 isDone = true
-            } else if errno == EPERM {
+            } catch {
+                guard error == .notPermitted else { continue }
                 throw LauncherError(
                     "server \(id) belongs to another user, so you may not send a signal to its "
                         + "process \(pid): 'ps -o user= -p \(pid)' shows the user. Run the same "
@@ -100,18 +90,17 @@ package struct LocalProcess {
 
     /// Returns the groups of the process and of all other holders of the lock, as `kill` takes
     /// them.
-    private func targets(of pid: Int32) -> [pid_t] {
+    private func targets(of pid: Int32) -> [Int32] {
         var processes = [pid]
-        let descriptor = unsafe open(pidPath, O_RDONLY | O_CLOEXEC)
-        if descriptor >= 0 {
+        if let descriptor = try? Descriptor.open(pidPath) {
             processes += LockHolders(of: descriptor)?.all ?? []
-            _ = Platform.close(descriptor)
+            Descriptor.close(descriptor)
         }
-        let own = getsid(0)
+        let own = Processes.session(of: 0)
         let all = processes.map { process in
-            let group = getpgid(process)
+            let group = Processes.group(of: process)
             // A process in the launcher's session shares its group with other programs.
-            return group > 1 && getsid(process) != own ? -group : process
+            return group > 1 && Processes.session(of: process) != own ? -group : process
         }
         return Set(all).sorted()
     }
@@ -124,43 +113,39 @@ package struct LocalProcess {
         _ binary: String, _ sockets: [(name: String, socket: PortReservation)],
         adding variables: [String] = []
     ) throws(LauncherError) {
-        let lock = unsafe open(
-            pidPath, O_RDWR | O_CREAT | O_CLOEXEC, mode_t(0o644))
-        guard lock >= 0 else { throw cannotOpen(pidPath) }
-        defer { _ = Platform.close(lock) }
+        let lock = try open(pidPath, [.readWrite, .create])
+        defer { Descriptor.close(lock) }
         guard isLocked(lock) else {
             throw LauncherError(
                 "server \(id) is being started by another process: \(pidPath) is locked. "
-                    + "'aviary status' shows whether the server runs")
+                    ++ "'\(run: .status)' shows whether the server runs")
         }
-        ftruncate(lock, 0)
-        let log = unsafe open(
-            logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode_t(0o644))
-        guard log >= 0 else { throw cannotOpen(logPath) }
-        defer { _ = Platform.close(log) }
+        Descriptor.overwrite(lock, with: "")
+        let log = try open(logPath, [.write, .create, .append])
+        defer { Descriptor.close(log) }
         var inherited: [(from: CInt, to: CInt)] = [(log, 1), (log, 2), (lock, 9)]
         var announced: [String] = []
         for (index, socket) in sockets.enumerated() {
             inherited.append((socket.socket.descriptor, CInt(10 + index)))
             announced.append("\(socket.name)=\(10 + index)")
         }
-        let (pid, failure) = LocalProcess.spawn(
-            binary, ["server", path + "/zoo.cfg"],
-            adding: variables + [
-                "AVIARY_LISTEN_FDS=" + announced.joined(separator: ","),
-                // The server writes its process id, too, because this launcher could be killed
-                // first.
-                "AVIARY_PID_FD=9",
-            ], inherited)
-        guard failure == 0 else {
+        let pid: Int32
+        do {
+            pid = try Processes.spawn(
+                binary, ["server", path + "/zoo.cfg"],
+                adding: variables + [
+                    "AVIARY_LISTEN_FDS=" + announced.joined(separator: ","),
+                    // The server writes its process id, too, because this launcher could be killed
+                    // first.
+                    "AVIARY_PID_FD=9",
+                ], inherited)
+        } catch {
             throw LauncherError(
-                "server \(id) could not be started: \(binary): \(Platform.text(of: failure)). "
+                "server \(id) could not be started: \(binary): \(error). "
                     + "Look at it with 'ls -l \(binary)'")
         }
         // If the binary is a script, its server may already have written its own process id.
-        guard lseek(lock, 0, SEEK_END) == 0 else { return }
-        let text = Array("\(pid)\n".utf8)
-        _ = unsafe pwrite(lock, text, text.count, 0)
+        if FileStatus(descriptor: lock)?.size == 0 { Descriptor.write("\(pid)\n", atStartOf: lock) }
     }
 
     /// Takes the lock.
@@ -168,16 +153,17 @@ package struct LocalProcess {
     /// It may have to wait for a process that only checks whether the server runs.
     private func isLocked(_ descriptor: CInt) -> Bool {
         for _ in 0..<40 {
-            if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return true }
+            if Descriptor.tryLock(descriptor) { return true }
             MonotonicClock.sleep(milliseconds: 5)
         }
         return false
     }
 
-    private func cannotOpen(_ file: String) -> LauncherError {
-        let failure = Platform.text(of: errno)
-        return LauncherError(
-            "server \(id) could not be started: \(file): \(failure). Look at its "
-                + "owner and rights with 'ls -la \(path)'")
+    private func open(_ file: String, _ options: Descriptor.Options) throws(LauncherError) -> CInt {
+        do { return try Descriptor.open(file, options) } catch {
+            throw LauncherError(
+                "server \(id) could not be started: \(file): \(error). Look at its "
+                    + "owner and rights with 'ls -la \(path)'")
+        }
     }
 }

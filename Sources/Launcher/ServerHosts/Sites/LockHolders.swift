@@ -3,28 +3,18 @@
 // process by now, or to none.
 
 internal import Storage
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import SystemCalls
 
 /// The processes that hold an exclusive lock on a file, according to `/proc`.
 ///
 /// Without `/proc`, and for the processes of another user, nothing is known.
 package struct LockHolders {
-    private let device: dev_t
-    private let inode: ino_t
+    private let file: FileStatus
 
     /// Creates the list for a file that is open here.
     init?(of descriptor: CInt) {
-        var status = stat()
-        guard unsafe fstat(descriptor, &status) == 0 else { return nil }
-        device = status.st_dev
-        inode = status.st_ino
+        guard let status = FileStatus(descriptor: descriptor) else { return nil }
+        file = status
     }
 
     /// Whether this process holds the lock; nil if that is unknown.
@@ -32,7 +22,7 @@ package struct LockHolders {
         // The launcher gives its servers the lock at this descriptor.
         if isHeld(by: pid, through: "9") { return true }
         guard let descriptors = try? POSIXFileSystem().list("/proc/\(pid)/fd") else {
-            return kill(pid, 0) != 0 && errno == ESRCH ? false : nil
+            return Processes.exists(pid) ? nil : false
         }
         return descriptors.contains { isHeld(by: pid, through: $0) }
     }
@@ -52,9 +42,7 @@ package struct LockHolders {
     ///
     /// A process that only checks whether a server runs also has the file open for a moment.
     private func isHeld(by pid: Int32, through descriptor: String) -> Bool {
-        var status = stat()
-        guard unsafe stat("/proc/\(pid)/fd/\(descriptor)", &status) == 0,
-            status.st_dev == device, status.st_ino == inode
+        guard file.isSameFile(as: FileStatus("/proc/\(pid)/fd/\(descriptor)"))
         else { return false }
         let lines = KernelFile.lines("/proc/\(pid)/fdinfo/\(descriptor)")
         return lines.contains { $0.contains("FLOCK") && $0.contains("WRITE") }
@@ -67,13 +55,14 @@ package struct LockHolders {
     /// Returns a running process of the group; nil if there is none.
     ///
     /// An ended process stays a member until its parent collects it, but it does nothing any more.
-    static func member(ofGroup group: pid_t) -> Int32? {
-        guard kill(-group, 0) == 0 || errno == EPERM else { return nil }
+    static func member(ofGroup group: Int32) -> Int32? {
+        guard Processes.exists(-group) else { return nil }
         let all = processes
         // Without /proc, a group that accepts a signal counts as running.
         guard !all.isEmpty else { return group }
         return all.first { pid in
-            guard getpgid(pid) == group, let fields = KernelFile.text("/proc/\(pid)/stat"),
+            guard Processes.group(of: pid) == group,
+                let fields = KernelFile.text("/proc/\(pid)/stat"),
                 let name = fields.lastIndex(of: ")")
             else { return false }
             let state = fields[fields.index(after: name)...].first { $0 != " " }

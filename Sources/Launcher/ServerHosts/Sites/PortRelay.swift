@@ -7,14 +7,6 @@ import Specs
 internal import Synchronization
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A port of this machine, for its own programs only, that leads to a port of a server.
 ///
 /// Each connection becomes the input and output of a program that connects to the port where the server
@@ -49,10 +41,10 @@ package final class PortRelay {
         }
         socket.prepareToListen()
         let listener = socket.descriptor
-        _ = fcntl(listener, F_SETFL, O_NONBLOCK)
-        guard listen(listener, 64) == 0 else {
+        Descriptor.setBlocking(false, listener)
+        do { try StreamSocket.listen(listener, backlog: 64) } catch {
             socket.close()
-            throw LauncherError("port \(socket.port): \(Platform.text(of: errno))")
+            throw LauncherError("port \(socket.port): \(error)")
         }
         port = socket.port
         self.command = command
@@ -83,18 +75,16 @@ package final class PortRelay {
     }
 
     private static func accept(_ listener: CInt, _ command: [String], _ connections: Connections) {
-        while true {
-            let socket = Platform.accept(listener)
-            guard socket >= 0 else { return }
+        while let socket = try? StreamSocket.accept(listener) {
             // The program gets a copy.
-            defer { _ = Platform.close(socket) }
+            defer { Descriptor.close(socket) }
             connections.begin(command, socket)
         }
     }
 
     /// The programs of all open connections.
     private final class Connections: Sendable {
-        private let programs = Mutex<(running: [pid_t], areNew: Bool, isEnded: Bool)>(
+        private let programs = Mutex<(running: [Int32], areNew: Bool, isEnded: Bool)>(
             ([], false, false))
 
         func begin(_ command: [String], _ socket: CInt) {
@@ -103,12 +93,12 @@ package final class PortRelay {
                 guard !programs.isEnded, programs.running.count < PortRelay.connectionCountMax
                 else { return }
                 // Its messages would disturb the output of this program.
-                let nothing = Platform.open("/dev/null", O_WRONLY | O_CLOEXEC, 0)
-                guard nothing >= 0 else { return }
-                defer { _ = Platform.close(nothing) }
-                let (pid, failure) = LocalProcess.spawn(
-                    "/usr/bin/env", command, adding: [], [(socket, 0), (socket, 1), (nothing, 2)])
-                guard failure == 0 else { return }
+                guard let nothing = try? Descriptor.open("/dev/null", .write) else { return }
+                defer { Descriptor.close(nothing) }
+                let inherited: [(CInt, CInt)] = [(socket, 0), (socket, 1), (nothing, 2)]
+                guard let pid = try? Processes.spawn("/usr/bin/env", command, inherited) else {
+                    return
+                }
                 programs.running.append(pid)
                 programs.areNew = true
             }
@@ -126,14 +116,15 @@ package final class PortRelay {
             programs.withLock { programs in
                 programs.isEnded = true
                 // The id of an ended program can belong to another one.
-                for pid in programs.running where Connections.runs(pid) { kill(pid, SIGTERM) }
+                for pid in programs.running where Connections.runs(pid) {
+                    try? Signal.terminate.send(to: pid)
+                }
                 programs.running = []
             }
         }
 
-        private static func runs(_ pid: pid_t) -> Bool {
-            var status: CInt = 0
-            return unsafe waitpid(pid, &status, WNOHANG) == 0
+        private static func runs(_ pid: Int32) -> Bool {
+            do { return try Processes.collect(pid) == nil } catch { return false }
         }
     }
 }

@@ -7,15 +7,7 @@ package import ServerProbes
 import Specs
 package import Storage
 internal import Synchronization
-import SystemCalls
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+package import SystemCalls
 
 /// A host that is reached by ssh.
 package final class RemoteSite: ServerSite {
@@ -100,7 +92,8 @@ package final class RemoteSite: ServerSite {
         }
         switch result {
         case .failure(let error):
-            throw StorageError(.inputOutput, "cannot be reached (\(error))", path: place)
+            throw StorageError(
+                .inputOutput, "cannot be reached (\(error.description))", path: place)
         case .success(var answer):
             guard answer.words.first == "ok" else {
                 let code: StorageError.Code =
@@ -147,7 +140,7 @@ package final class RemoteSite: ServerSite {
             return answer
         } catch {
             state.connection = nil
-            state.problem = "\(host): \(error)"
+            state.problem = "\(host): \(error.description)"
             state.triedAt = MonotonicClock.seconds()
             throw error
         }
@@ -190,9 +183,9 @@ package final class RemoteSite: ServerSite {
             isPaused: words[3] == "1")
     }
 
-    package func signal(_ number: CInt, to folder: ServerFolder) throws(LauncherError) -> Bool {
+    package func signal(_ signal: Signal, to folder: ServerFolder) throws(LauncherError) -> Bool {
         let id = String(folder.server.id)
-        guard let name = SignalName.of(number) else { return false }
+        guard let name = signal.name else { return false }
         do throws(StorageError) {
             return try ask(["signal", folder.path, id, name]).words.first == "1"
         } catch {
@@ -209,11 +202,8 @@ package final class RemoteSite: ServerSite {
         let server = folder.server
         let path = server.binary ?? settings.binary ?? RemoteSite.ownProgram
         let program = HostProgram(path, directory: settings.directory)
-        var variables: [String] = []
-        for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"] {
-            if let value = unsafe getenv(name) {
-                variables.append("\(name)=\(unsafe String(cString: value))")
-            }
+        let variables = ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"].compactMap { name in
+            ProcessEnvironment[name].map { "\(name)=\($0)" }
         }
         do {
             if try !fileSystem.exists(program.remotePath) {

@@ -1,19 +1,13 @@
 // The site of a server's files and process. It covers all differences between this machine,
 // containers and other hosts; all other code asks the site.
 
+import Configuration
 package import Messages
 package import ServerProbes
 package import Specs
 package import Storage
 internal import Synchronization
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+package import SystemCalls
 
 /// A place where servers run.
 package protocol ServerSite: AnyObject, Sendable {
@@ -33,9 +27,7 @@ package protocol ServerSite: AnyObject, Sendable {
     /// Returns the resources that the process has used.
     func usage(of folder: ServerFolder, _ pid: Int32) -> ProcessUsage?
     /// Sends a signal; returns false if the server does not run.
-    ///
-    /// Signal 0 only checks whether this user may send one.
-    func signal(_ number: CInt, to folder: ServerFolder) throws(LauncherError) -> Bool
+    func signal(_ signal: Signal, to folder: ServerFolder) throws(LauncherError) -> Bool
     /// Starts a server; `sockets` are the ports that this machine has reserved for it.
     func start(
         _ folder: ServerFolder, _ binary: String,
@@ -88,7 +80,7 @@ extension ServerSite {
     package func passage(to place: ServerPlace, of folder: ServerFolder) -> [String]? { nil }
     package func command(_ words: [String], beside folder: ServerFolder) -> [String] {
         // For the program that starts the command, /proc/self would be itself.
-        [RemoteSite.ownProgram.replacing("/proc/self/", with: "/proc/\(getpid())/")] + words
+        [RemoteSite.ownProgram.replacing("/proc/self/", with: "/proc/\(OwnProcess.id)/")] + words
     }
     package func require(_ binary: String) throws(LauncherError) {}
     func inspect(_ path: String, measuresSpeed: Bool) -> DirectoryFacts {
@@ -124,38 +116,54 @@ final class LocalSite: ServerSite {
     func home(_ folder: String) -> String { folder }
     func pid(of folder: ServerFolder) -> Int32? { LocalProcess(folder).pid }
     func usage(of folder: ServerFolder, _ pid: Int32) -> ProcessUsage? { ProcessUsage.of(pid) }
-    func signal(_ number: CInt, to folder: ServerFolder) throws(LauncherError) -> Bool {
-        try LocalProcess(folder).signal(number)
+    func signal(_ signal: Signal, to folder: ServerFolder) throws(LauncherError) -> Bool {
+        try LocalProcess(folder).signal(signal)
     }
     func start(
         _ folder: ServerFolder, _ binary: String,
         _ sockets: [(name: String, socket: PortReservation)]
     ) throws(LauncherError) {
+        // The launcher has reserved the client port at all addresses.
+        for (name, socket) in sockets where name == "client" {
+            guard let address = folder.clientAddress, address != "0.0.0.0" else { continue }
+            do { try socket.move(to: address) } catch {
+                throw LauncherError(
+                    "server \(folder.server.id) cannot listen for clients at "
+                        + "\(HostName.bracketed(address)):\(socket.port): \(error). "
+                        + "'ip address' lists the addresses of this machine. Write one of them into "
+                        + "the spec as listen")
+            }
+        }
         try LocalProcess(folder).start(binary, sockets)
     }
     func dismantle(_ folders: [ServerFolder]) {}
 }
 
-/// The sites in use.
-///
-/// Connections to them last as long as the program.
+/// The hosts in use, each of one ensemble; connections to them last as long as the program.
 package enum Sites {
-    private static let remote = Mutex<[String: RemoteSite]>([:])
+    private static let known = Mutex<[String: any ServerSite]>([:])
 
-    /// Returns the site of a server, according to the runtime of its spec.
-    package static func site(of server: ServerSpec, in spec: EnsembleSpec) -> any ServerSite {
+    /// Returns the host of a server of the ensemble in `folder`, according to the runtime of its spec.
+    package static func site(
+        of server: ServerSpec, in spec: EnsembleSpec, folder: String
+    ) -> any ServerSite {
         switch spec.runtime {
-        case .docker: return ContainerSite.shared
+        // The launcher has no files of external servers, and never starts them.
+        case .process, .external: return LocalSite.shared
+        case .docker: return site(folder) { ContainerSite() }
         case .ssh:
             let settings = spec.ssh ?? SSHSettings()
-            let key = "\(server.host) \(settings)"
-            return remote.withLock { sites in
-                if let known = sites[key] { return known }
-                let site = RemoteSite(server.host, settings)
-                sites[key] = site
-                return site
+            return site("\(folder) \(server.host) \(settings)") {
+                RemoteSite(server.host, settings)
             }
-        default: return LocalSite.shared
+        }
+    }
+
+    private static func site(_ key: String, _ make: () -> any ServerSite) -> any ServerSite {
+        known.withLock { known in
+            let site = known[key] ?? make()
+            known[key] = site
+            return site
         }
     }
 }
@@ -174,10 +182,8 @@ package struct ServerProcess {
     package var pid: Int32? { folder.site.pid(of: folder) }
 
     /// Sends a signal; returns false if the server does not run.
-    ///
-    /// Signal 0 only checks whether this user may send one.
     @discardableResult
-    package func signal(_ number: CInt) throws(LauncherError) -> Bool {
-        try folder.site.signal(number, to: folder)
+    package func signal(_ signal: Signal) throws(LauncherError) -> Bool {
+        try folder.site.signal(signal, to: folder)
     }
 }

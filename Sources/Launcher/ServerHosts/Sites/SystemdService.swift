@@ -6,14 +6,6 @@ internal import Specs
 internal import Storage
 import SystemCalls
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The systemd unit of one server, which the launcher manages.
 package struct SystemdService {
     private let path: String
@@ -28,13 +20,14 @@ package struct SystemdService {
     /// Whether systemd runs this machine, and this user may control it.
     static var isThere: Bool {
         let isRunning = (try? POSIXFileSystem().exists("/run/systemd/system")) ?? false
-        return isRunning && getuid() == 0
+        return isRunning && OwnProcess.user == 0
     }
 
     /// Throws if this host ends all processes of a user at logout, because ssh logs out after each
     /// verb.
     package static func requireLastingProcesses() throws(LauncherError) {
-        guard getuid() != 0, (try? POSIXFileSystem().exists("/run/systemd/system")) ?? false else {
+        guard OwnProcess.user != 0, (try? POSIXFileSystem().exists("/run/systemd/system")) ?? false
+        else {
             return
         }
         let answer = Command.run(

@@ -120,7 +120,7 @@ struct ContainerTakeover {
         do { try setRestartPolicy(policy, of: isInterrupted ? aside : name) } catch {
             throw LauncherError(
                 "the restart policy of the container \(name) cannot be changed, as with Podman 4, so "
-                    + "the old server could start beside the new one: \(error). Use --switch COMMAND"
+                    ++ "the old server could start beside the new one: \(error). Use --switch COMMAND"
             )
         }
     }
@@ -181,7 +181,7 @@ struct ContainerTakeover {
         }
         do { _ = try engine.ask("GET", "/images/\(target)/json") } catch {
             let remedy = ContainerTakeover.remedy(missing: target, isOurs: product == .aviary)
-            throw LauncherError("\(error). \(remedy)")
+            throw LauncherError("\(error.description). \(remedy)")
         }
         return target
     }
@@ -243,7 +243,7 @@ struct ContainerTakeover {
             try awaitAnswer(place)
         } catch {
             bringBack(aside, old["HostConfig"]?["RestartPolicy"])
-            throw LauncherError("\(error). The old container was started again")
+            throw LauncherError("\(error.description). The old container was started again")
         }
         // Its volumes stay, and belong to the new container.
         _ = try? engine.ask("DELETE", "/containers/\(aside)")

@@ -55,7 +55,8 @@ final class TakeoverHosts: ServerRestarter {
                 // Another server already belongs to the product, whatever has started it.
                 guard before.contains(id) else { continue }
                 problems.append(
-                    LauncherError(error.code, "server \(id) at \(place.text): \(error)"))
+                    LauncherError(error.code, "server \(id) at \(place.text): \(error.description)")
+                )
             }
         }
         let obstacle = LauncherError(

@@ -31,7 +31,7 @@ enum SettingsSource {
                 }, list: { _ in nil })
             let plan: ContainerPlan
             do { plan = try ContainerPlanner.plan(situation) } catch {
-                return SettingsVerdict(refusal: error.messages.joined(separator: "\n"))
+                return SettingsVerdict(refusal: error.messages.joined(separator: "\n").plainText)
             }
             guard let path = plan.startedConfiguration else { return SettingsVerdict() }
             for file in plan.files { files.add(file.text, at: file.path) }

@@ -1,9 +1,10 @@
-// Runs the launcher's planner on simulated servers. The simulation injects faults between the
-// steps, and sometimes replaces the operator by one that knows nothing of the earlier steps.
+// Runs the launcher's reconciler on simulated servers. The simulation injects faults between the
+// steps, and often replaces the reconciler by one that knows nothing of the earlier steps.
 
 import AviaryRecords
 import Configuration
 import EnsemblePlan
+import Reconciler
 
 /// An operator that changes the members of an ensemble in ten stages.
 ///
@@ -11,9 +12,9 @@ import EnsemblePlan
 /// replaced, in an order that the seed decides. In the end an observer joins, becomes a
 /// participant, and the leader leaves.
 package final class PlannedChange: SimulatedOperator {
-    private var goals: [Membership] = []
-    private var confirmedVersion: Int64?
-    private var committedVersion: Int64 = 0
+    private var goal: Membership?
+    private var reconciler: Reconciler?
+    private let runtime = SimulatedRuntime()
     private var random: UInt64
     /// The number of goals so far, including the empty one after the last change.
     package private(set) var stageCount = 0
@@ -41,28 +42,30 @@ package final class PlannedChange: SimulatedOperator {
 
     /// Handles an acknowledged ordinary write: it proves that the last seen configuration is
     /// active.
-    package func acknowledged() { confirmedVersion = committedVersion }
+    package func acknowledged() { runtime.confirmedVersion = runtime.view.committed?.version }
 
-    /// Returns the next step of the planner.
+    /// Returns the step of the next pass.
     package func decide(_ seen: SimulatedEnsembleView) -> SimulatedStep? {
         // A new operator does not know the steps of the last one.
         if chance(8) {
-            confirmedVersion = nil
+            (reconciler, runtime.confirmedVersion) = (nil, nil)
             deathCount += 1
         }
-        committedVersion = seen.committed.version
         let view = view(seen)
-        guard let goal = goals.first ?? nextGoal(view) else { return nil }
-        if goals.isEmpty { goals = [goal] }
-        switch ChangePlanner.decide(view, ChangeGoal(members: goal, isOutageAccepted: true)) {
-        case .done:
-            goals = []
-            return .wait
-        case .blocked: return .wait
-        case .step(let step):
-            check(step, view)
-            return carriedOut(step)
+        guard let goal = goal ?? nextGoal(view) else { return nil }
+        self.goal = goal
+        (runtime.view, runtime.step) = (view, nil)
+        // If the reconciler gives up before its step, the operator types the command again.
+        for _ in 0..<2 where runtime.step == nil {
+            let current = reconciler ?? runtime.makeReconciler(to: goal)
+            let result = current.passAtOnce()
+            reconciler = result == nil ? nil : current
+            if case .done? = result { (self.goal, reconciler) = (nil, nil) }
+            if result != nil { break }
         }
+        guard let step = runtime.step else { return .wait }
+        check(step, view)
+        return carriedOut(step)
     }
 
     /// The first error of the run; nil if all changes succeeded and no step cost the majority.
@@ -126,7 +129,7 @@ package final class PlannedChange: SimulatedOperator {
                 isSynced: isSynced, files: files)
         }
         return EnsembleView(
-            committed: seen.committed, servers: servers, confirmedVersion: confirmedVersion)
+            committed: seen.committed, servers: servers)
     }
 
     /// Checks that a step of the operator does not cost the ensemble its majority.

@@ -1,5 +1,7 @@
+package import AviaryRecords
 package import Configuration
 package import EnsemblePlan
+package import Messages
 
 /// A progress report of a running change.
 package enum ChangeProgress: Sendable {
@@ -10,5 +12,7 @@ package enum ChangeProgress: Sendable {
     /// A step is done; it took this many seconds.
     case ended(ChangeStep, seconds: Double)
     /// A message for the user.
-    case note(String)
+    case note(Message)
+    /// The leader restarts while it leads, because the servers have refused a hand-over.
+    case handOverRefused(ErrorCode)
 }

@@ -1,0 +1,23 @@
+package import AviaryRecords
+
+/// The options of a change.
+package struct ChangeSettings {
+    /// The longest time that the change waits for one step, in seconds.
+    package var timeout = 60.0
+    /// Allows steps that interrupt service for clients while they last.
+    package var isOutageAccepted = false
+    /// Unrecorded members that may be removed; nil if a spec lists all members that stay.
+    package var unrecordedLeaving: [Int]? = []
+    /// Called often; when it returns true, the change ends after its current step.
+    package var isInterrupted: () -> Bool = { false }
+    /// The successor of a leader that loses its vote, if that leader lets the launcher name one.
+    package var successor: ServerID?
+    /// Keeps servers stopped that an operator stopped on purpose.
+    package var leavesStopped = false
+    /// The name of the spec file in proposed commands.
+    package var specFile = "SPEC"
+    /// Receives progress reports.
+    package var tell: (ChangeProgress) -> Void = { _ in }
+
+    package init() {}
+}

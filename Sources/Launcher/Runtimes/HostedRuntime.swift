@@ -1,0 +1,177 @@
+// The runtimes process, docker and ssh. Their differences are behind `ServerHost`.
+
+import AviaryClient
+import AviaryJute
+import AviaryRecords
+import Configuration
+import EnsemblePlan
+import Ensembles
+import Messages
+import Reconciler
+import ServerHosts
+import Specs
+import Storage
+import SystemCalls
+
+/// Servers that have files and a process on a host, and that the launcher starts and stops.
+final class HostedRuntime: ChangeRuntime {
+    let store: FolderStore
+    let access: EnsembleAccess
+    private let binary: String
+
+    var folder: EnsembleFolder { store.folder }
+    private var record: EnsembleSpec { store.record }
+
+    /// `binary` is the launcher's own program.
+    init(_ store: FolderStore, binary: String) throws {
+        self.store = store
+        self.binary = binary
+        // Clients must find a server before and after the change.
+        let servers = store.record.servers + store.interim.servers + store.desired.servers
+        access = EnsembleAccess(
+            try ConnectString(of: servers, in: store.desired), store.credential, of: store.folder)
+    }
+
+    var ensembleStore: any EnsembleStore { store }
+
+    /// Takes the lock, and checks that every binary or image is available before any server stops.
+    func begin() throws {
+        try store.begin()
+        var known: Set<String> = []
+        for server in store.desired.servers {
+            let source = server.binary ?? store.desired.image ?? binary
+            guard known.insert(source).inserted else { continue }
+            try ServerFolder(server, of: store.desired, in: folder.path).site.require(source)
+        }
+    }
+
+    func end() { store.end() }
+
+    func observe(committed: Membership?) -> EnsembleView {
+        ProcessEnding.reap()
+        return EnsembleObserver(folder: folder).observe(
+            record: record, desired: store.interim.reachable(beside: record), committed: committed)
+    }
+
+    func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
+        var goal = goal
+        goal.interimClientPorts = store.interim.clientPorts
+        return goal
+    }
+
+    /// The ensemble with its present files and processes, and with the desired settings.
+    func ensemble() throws -> ManagedEnsemble {
+        var ensemble = try ManagedEnsemble(record, in: folder, binary: binary)
+        ensemble.spec = record.adoptingSettings(of: store.interim.reachable(beside: record))
+        return ensemble
+    }
+
+    /// Returns the files of a server, with the desired settings; nil if it is in no record.
+    func files(of id: ServerID) -> ServerFolder? {
+        try? ensemble().servers.first { $0.server.id == id.number }
+    }
+
+    func start(_ id: ServerID, joining: Membership?, _ view: EnsembleView) throws -> StepOutcome {
+        let isKnown = record.servers.contains { $0.id == id.number }
+        if !isKnown, let server = store.interim.joiner(id.number) {
+            try store.update { $0.append(server) }
+        }
+        var ensemble = try ensemble()
+        guard let server = ensemble.servers.first(where: { $0.server.id == id.number }) else {
+            throw LauncherError(
+                .failed,
+                "server \(id) is a member, but aviary has no files of it. Start it on its "
+                    ++ "own host, or remove it: \(run: .remove, id)")
+        }
+        if server.isStoppedOnPurpose {
+            store.tell(
+                "server \(id) was stopped, and starts again: all members that stay must be up to "
+                    ++ "date before anything is changed")
+        }
+        do {
+            if let joining { try server.write(toJoin: joining, in: server.fileSystem) }
+            _ = try ensemble.start(id.number)
+        } catch {
+            // A new server that never ran is no part of the ensemble.
+            if !isKnown { try store.update { $0.removeAll { $0.id == id.number } } }
+            throw error
+        }
+        return .done
+    }
+
+    func stop(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
+        try ensemble().stop([id.number])
+        return .done
+    }
+
+    func restart(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
+        var ensemble = try ensemble()
+        try ensemble.stop([id.number], restarting: true)
+        do {
+            if try ensemble.start(id.number) { return .done }
+        } catch {
+            guard files(of: id) != nil else { throw error }
+            return .notStarted(error as? LauncherError ?? LauncherError(String(describing: error)))
+        }
+        throw LauncherError(
+            "server \(id) was stopped to restart, and another command has started it "
+                ++ "meanwhile. Type: \(run: .status); then \(run: .apply) to continue")
+    }
+
+    func rollBack(_ id: ServerID) -> RollBack? {
+        // A paused server has not failed: its settings and its binary are not the reason.
+        guard let server = files(of: id), !server.isPaused else { return nil }
+        // Read the log first: the restart with the old settings writes other lines.
+        let account = server.account(of: server.server.binary ?? "it")
+        do {
+            var old = try ManagedEnsemble(record, in: folder, binary: binary)
+            guard let before = old.servers.first(where: { $0.server.id == id.number }),
+                before.stamp != server.stamp
+            else { return RollBack(account: account, result: .unchanged) }
+            try old.stop([id.number], restarting: true)
+            _ = try old.start(id.number)
+            return RollBack(account: account, result: .restored)
+        } catch {
+            let error = error as? LauncherError ?? LauncherError(String(describing: error))
+            return RollBack(account: account, result: .failed(error))
+        }
+    }
+
+    /// Moves a former member's files to a place where no command finds them, and removes it from the
+    /// record.
+    func retire(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
+        let version = view.committed?.version ?? 0
+        if let server = record.servers.first(where: { $0.id == id.number }) {
+            try folder.rememberFormer(server)
+            let files = ServerFolder(server, of: record, in: folder.path)
+            if files.ensemblePath != folder.path {
+                // Do this part first: the id must stay reserved on this machine, even if the host
+                // cannot be reached.
+                try POSIXFileSystem().makeDirectory("\(folder.path)/\(id)")
+                try folder.putAside(id.number, version: version)
+            }
+            do {
+                try files.markRemoved(version: version, in: files.fileSystem)
+                files.site.dismantle([files])
+                try files.putAside(version: version)
+            } catch {
+                guard files.spec.runtime == .ssh, let problem = files.site.problem else {
+                    throw error
+                }
+                // If the server must move, its id must not exist on two hosts.
+                guard !store.desired.servers.contains(where: { $0.id == id.number }) else {
+                    throw error
+                }
+                // The committed configuration no longer contains the server, so the change need not
+                // wait for its host.
+                store.tell(
+                    "server \(id) has left the ensemble, but its host cannot be reached "
+                        ++ "(\(problem)). Its files are still there, and it may still run: when "
+                        ++ "\(server.host) is back, stop it there and remove \(files.path)")
+            }
+        }
+        try folder.putAside(id.number, version: version)
+        try store.update { $0.removeAll { $0.id == id.number } }
+        return .done
+    }
+}

@@ -1,0 +1,48 @@
+import AviaryClient
+import AviaryJute
+import AviaryRecords
+import Configuration
+import EnsemblePlan
+package import Ensembles
+package import Messages
+package import Reconciler
+import ServerHosts
+import Specs
+import Storage
+import SystemCalls
+
+/// An ensemble of this launcher, as a supervisor sees it.
+package final class SupervisedEnsemble: SupervisedServers {
+    /// The ensemble, with the servers of the last observation.
+    package private(set) var ensemble: ManagedEnsemble
+
+    package init(_ ensemble: ManagedEnsemble) { self.ensemble = ensemble }
+
+    package var isChanging: Bool { ensemble.isChanging }
+
+    package func instances() -> [Int: InstanceState]? {
+        guard !ensemble.folder.isGone else { return nil }
+        _ = ensemble.refresh()
+        ProcessEnding.reap()
+        var states: [Int: InstanceState] = [:]
+        for server in ensemble.servers {
+            states[server.server.id] =
+                ServerProcess(server).pid != nil
+                ? .running : server.isStoppedOnPurpose ? .stopped : .crashed
+        }
+        return states
+    }
+
+    package func ending(of id: Int) -> Message {
+        ensemble.servers.first { $0.server.id == id }?.endingText ?? ""
+    }
+
+    package func revive(_ id: Int) throws(LauncherError) {
+        do {
+            try ensemble.exclusively(for: "up") { ensemble in
+                let server = ensemble.servers.first { $0.server.id == id }
+                if server?.isStoppedOnPurpose == false { _ = try ensemble.start(id) }
+            }
+        } catch { throw LauncherError(describing: error) }
+    }
+}
