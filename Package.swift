@@ -409,9 +409,9 @@ let package = Package(
         tests(
             "CommandLine/CommandsTests",
             [
-                "ArgumentParser", "AviaryRecords", "Commands", "Configuration", "EnsemblePlan",
-                "Ensembles", "Messages", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
-                "ServerProbes", "Specs", "Storage",
+                "ArgumentParser", "AviaryJute", "AviaryRecords", "Commands", "Configuration",
+                "EnsemblePlan", "Ensembles", "Formats", "Messages", "Runtimes", "ServerCore",
+                "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         tests(
             "CommandLine/InteractiveShellTests",

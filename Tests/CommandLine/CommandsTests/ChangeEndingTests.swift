@@ -1,13 +1,15 @@
 // How a failed change ends: its messages, and how the operator abandons it.
 
 import AviaryRecords
+import Formats
 import Foundation
+import SystemCalls
 import Testing
 
 @testable import Commands
+@testable import EnsemblePlan
 @testable import Ensembles
 @testable import Runtimes
-@testable import EnsemblePlan
 @testable import ServerHosts
 @testable import ServerProbes
 @testable import Specs

@@ -1,5 +1,6 @@
 // What the program says about files and paths that it cannot use.
 
+import Messages
 import Storage
 import Testing
 

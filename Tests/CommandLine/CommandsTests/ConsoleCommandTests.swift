@@ -1,3 +1,4 @@
+import AviaryJute
 import AviaryRecords
 import Configuration
 import ServerCore

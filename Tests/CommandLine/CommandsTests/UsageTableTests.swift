@@ -1,4 +1,5 @@
 import EnsemblePlan
+import Formats
 import ServerCore
 import Testing
 

@@ -3,6 +3,7 @@
 import AviaryRecords
 import Configuration
 import Foundation
+import Messages
 import Testing
 
 @testable import EnsemblePlan

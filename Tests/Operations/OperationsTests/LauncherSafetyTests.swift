@@ -3,12 +3,14 @@
 
 import Dispatch
 import Foundation
+import Messages
 import Storage
 import Synchronization
+import SystemCalls
 import Testing
 
-@testable import Ensembles
 @testable import EnsembleDoctor
+@testable import Ensembles
 @testable import ServerHosts
 @testable import ServerProbes
 @testable import Specs

@@ -2,6 +2,7 @@
 // the spec.
 
 import Foundation
+import Messages
 import Testing
 
 @testable import Ensembles
