@@ -404,7 +404,7 @@ let package = Package(
                 "ConsoleAccess", "ContainerImage", "EnsembleDoctor", "EnsemblePlan",
                 "EnsembleRecovery", "Ensembles", "Faults", "Formats", "GuardedCommands",
                 "Manifests", "Messages", "ServerHosts", "ServerProbes", "SpecImport", "Specs",
-                "Storage", "Takeover", "TreeFiles",
+                "Storage", "SystemCalls", "Takeover", "TreeFiles",
             ]),
         tests(
             "CommandLine/CommandsTests",

@@ -7,8 +7,8 @@ import Testing
 
 @testable import Commands
 
-/// Files whose texts go into generated files, where no command gets the name of an ensemble.
-private let generators = ["Operations/Manifests/"]
+/// Folders whose texts go into files: manifests, and marks in crontabs.
+private let generators = ["Operations/Manifests/", "Operations/Takeover/OldStarts/"]
 
 /// The code of the sources without comments, by path; literals that continue in the next line are joined.
 private let sources: [String: String] = {
@@ -23,7 +23,7 @@ private let sources: [String: String] = {
             let text = try? String(contentsOfFile: root + path, encoding: .utf8)
         else { continue }
         sources[path] = text.replacingOccurrences(
-            of: #"(?m)^ *//.*|"\n *\+ ""#, with: "", options: .regularExpression)
+            of: #"(?m)^ *//.*|"\n *\+\+? ""#, with: "", options: .regularExpression)
     }
     return sources
 }()
@@ -69,7 +69,7 @@ private func unknownOptions(in code: String) -> [String] {
 
 /// Returns the commands that this code spells as plain text, outside of help texts.
 private func spelledCommands(in code: String) -> [String] {
-    let help = #"(abstract:|discussion:|help:|shellCommand\()\s*("""(?s:.*?)"""|".*")"#
+    let help = #"(abstract:|discussion:|help:|Help\(|shellCommand\()\s*("""(?s:.*?)"""|".*")"#
     return code.replacingOccurrences(of: help, with: "", options: .regularExpression)
         .components(separatedBy: "aviary ").dropFirst()
         .map { String($0.prefix { $0.isLetter || $0 == "-" }) }
