@@ -44,6 +44,13 @@ package struct SystemError: Error, Hashable, CustomStringConvertible, Sendable {
     package static let addressInUse = SystemError(EADDRINUSE), timedOut = SystemError(ETIMEDOUT)
     package static let addressUnavailable = SystemError(EADDRNOTAVAIL)
     package static let connectionRefused = SystemError(ECONNREFUSED)
+
+    package static let nameTooLong = SystemError(ENAMETOOLONG)
+
+    /// Whether the process or the system has run out of descriptors or memory.
+    package var isShortage: Bool { [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(number) }
+
+    package static let unsupportedAddressFamily = SystemError(EAFNOSUPPORT)
 }
 
 /// Returns the result of a call that reports failure by a negative number; repeats an interrupted one.
@@ -198,4 +205,35 @@ package enum Descriptor {
         }
         return polled.filter { $0.revents != 0 }.map(\.fd)
     }
+
+    /// Writes once at an offset, and ignores a failure.
+    package static func writeOnce(_ bytes: [UInt8], to descriptor: CInt, at offset: Int64) {
+        _ = unsafe pwrite(descriptor, bytes, bytes.count, off_t(offset))
+    }
+
+    package static func resize(_ descriptor: CInt, to size: Int) {
+        _ = ftruncate(descriptor, off_t(size))
+    }
+
+    /// Whether a write would not block; unlike `wait`, this allocates nothing.
+    package static func hasRoom(_ descriptor: CInt, waiting: Bool) -> Bool {
+        var polled = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+        return (try? checked { unsafe poll(&polled, 1, waiting ? -1 : 0) }) != 0
+    }
+
+    /// Lets `target` stand for the same file as `descriptor`, and keeps whether it is inherited.
+    package static func redirect(_ target: CInt, to descriptor: CInt) {
+        let flags = fcntl(target, F_GETFD)
+        _ = dup2(descriptor, target)
+        _ = fcntl(target, F_SETFD, flags)
+    }
+
+    package static func setOwner(
+        _ user: UInt32, _ group: UInt32, of descriptor: CInt
+    ) throws(SystemError) {
+        try checked { fchown(descriptor, user, group) }
+    }
+
+    /// Lets the next read begin at the start of the file.
+    package static func rewind(_ descriptor: CInt) { lseek(descriptor, 0, SEEK_SET) }
 }

@@ -152,6 +152,25 @@ package enum Files {
     private static func template(_ prefix: String) -> [CChar] {
         Array((prefix + String(repeating: "X", count: 6)).utf8CString)
     }
+
+    /// Writes a new file; fails if the path exists.
+    package static func create(_ path: String, with bytes: [UInt8], mode: Int) throws(SystemError) {
+        let descriptor = try Descriptor.open(path, [.write, .create, .exclusive], mode: mode)
+        do { try Descriptor.write(bytes, to: descriptor) } catch {
+            Descriptor.close(descriptor)
+            throw error
+        }
+        // Some file systems report a full disk only here.
+        guard close(descriptor) == 0 else { throw .last }
+    }
+
+    /// Returns when all files are on the disks.
+    package static func flushAll() { sync() }
+
+    /// Returns why this user may not use a file in this way; nil if the user may.
+    package static func denial(of rights: Access, _ path: String) -> SystemError? {
+        unsafe access(path, rights.rawValue) == 0 ? nil : .last
+    }
 }
 
 /// Returns the text of a C string in a buffer.

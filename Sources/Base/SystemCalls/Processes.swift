@@ -1,4 +1,4 @@
-// This process, its environment and its children.
+// Other processes: start, wait, and how they have ended.
 
 #if canImport(Darwin)
     import Darwin
@@ -7,84 +7,6 @@
 #else
     import Musl
 #endif
-
-/// The environment of this process.
-package enum ProcessEnvironment {
-    /// The value of a variable; nil if it is not set.
-    package static subscript(name: String) -> String? {
-        get { unsafe getenv(name).map { unsafe String(cString: $0) } }
-        set { _ = unsafe newValue.map { unsafe setenv(name, $0, 1) } ?? unsetenv(name) }
-    }
-
-    /// All variables, each as `NAME=VALUE`.
-    package static var entries: [String] { rawEntries.map(text) }
-
-    /// The entries as C strings: a value need not be UTF-8.
-    static var rawEntries: [[CChar]] {
-        var all: [[CChar]] = []
-        var next = unsafe environ
-        while let entry = unsafe next.pointee {
-            all.append(unsafe Array(UnsafeBufferPointer(start: entry, count: strlen(entry) + 1)))
-            unsafe next += 1
-        }
-        return all
-    }
-}
-
-/// This process.
-package enum OwnProcess {
-    package static var id: Int32 { getpid() }
-    package static var parent: Int32 { getppid() }
-    package static var user: UInt32 { getuid() }
-    package static var group: UInt32 { getgid() }
-    package static var effectiveUser: UInt32 { geteuid() }
-    package static var effectiveGroup: UInt32 { getegid() }
-
-    /// The path of the running program; nil if it is unknown.
-    package static var program: String? {
-        #if canImport(Darwin)
-            var buffer = [CChar](repeating: 0, count: 4096)
-            var size = UInt32(buffer.count)
-            return unsafe _NSGetExecutablePath(&buffer, &size) == 0 ? text(buffer) : nil
-        #else
-            // The kernel adds this mark if a newer build has replaced the file.
-            let mark = " (deleted)"
-            return Files.target(ofLink: "/proc/self/exe").map {
-                $0.hasSuffix(mark) ? String($0.dropLast(mark.count)) : $0
-            }
-        #endif
-    }
-
-    /// The name of this machine.
-    package static var hostName: String {
-        var buffer = [CChar](repeating: 0, count: 257)
-        return unsafe gethostname(&buffer, 256) == 0 ? text(buffer) : ""
-    }
-
-    /// How many files the process may open.
-    package static var openFilesMax: Int {
-        var limit = rlimit()
-        #if canImport(Glibc)
-            let result = unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-        #else
-            let result = unsafe getrlimit(RLIMIT_NOFILE, &limit)
-        #endif
-        return result == 0 ? Int(clamping: limit.rlim_cur) : 1 << 20
-    }
-
-    /// The unit of processor times in /proc.
-    package static var ticksPerSecond: Int { max(1, sysconf(Int32(_SC_CLK_TCK))) }
-    package static var pageSize: Int { max(4096, sysconf(Int32(_SC_PAGESIZE))) }
-
-    /// Writes what `print` has buffered.
-    package static func flushOutput() { fflush(nil) }
-
-    /// Ends the process in the ordinary way.
-    package static func end(_ code: Int32) -> Never { exit(code) }
-
-    /// Ends the process without flushing output.
-    package static func endAtOnce(_ code: Int32) -> Never { _exit(code) }
-}
 
 /// The way in which a process has ended.
 package enum ProcessEnding: Equatable, Sendable {
@@ -118,7 +40,9 @@ package enum ProcessEnding: Equatable, Sendable {
 
 /// Other processes.
 package enum Processes {
-    /// Collects a child that has ended; nil while it runs. With -1, collects any child.
+    /// Collects a child that has ended; nil while it runs.
+    ///
+    /// With -1, it collects any child.
     ///
     /// - Throws: An error if there is no such child, also if it was collected before.
     package static func collect(
@@ -224,4 +148,40 @@ package enum Processes {
         }
             + entries.map { Array($0.utf8CString) }
     }
+
+    /// What has happened to a child.
+    package enum Change {
+        case stopped(Signal)
+        /// `ProcessEnding` reads the status.
+        case ended(waitStatus: CInt)
+    }
+
+    /// Collects any child that has ended or stopped, without waiting; nil if all run.
+    ///
+    /// - Throws: An error if this process has no children.
+    package static func nextChange() throws(SystemError) -> (pid: Int32, change: Change)? {
+        var status: CInt = 0
+        let pid = try checked { unsafe waitpid(-1, &status, WNOHANG | WUNTRACED) }
+        guard pid > 0 else { return nil }
+        let isStopped = status & 0xff == 0x7f
+        return (pid, isStopped ? .stopped(Signal(status >> 8 & 0xff)) : .ended(waitStatus: status))
+    }
+
+    /// Waits until a child has ended, and does not collect it: no other process gets its id yet.
+    package static func waitWithoutCollecting(_ pid: Int32) {
+        var end = unsafe siginfo_t()
+        _ = try? checked { unsafe waitid(P_PID, id_t(pid), &end, WEXITED | WNOWAIT) }
+    }
+
+    #if canImport(Darwin)
+        /// Returns the children of a process, and the members of the group that it leads.
+        package static func relatives(of pid: Int32) -> [Int32] {
+            [PROC_PPID_ONLY, PROC_PGRP_ONLY].flatMap { kind in
+                var pids = [pid_t](repeating: 0, count: 1024)
+                let size = CInt(pids.count * MemoryLayout<pid_t>.size)
+                let used = unsafe proc_listpids(UInt32(kind), UInt32(pid), &pids, size)
+                return pids.prefix(max(0, Int(used)) / MemoryLayout<pid_t>.size).filter { $0 != 0 }
+            }
+        }
+    #endif
 }

@@ -36,10 +36,46 @@ package struct NetworkAddress: Hashable, Sendable {
 
     /// Returns the addresses of a host; none if its name is unknown.
     package static func resolve(_ host: String, _ port: Int) -> [NetworkAddress] {
+        (try? resolve(host, port, version: nil, isNumeric: false)) ?? []
+    }
+
+    @unsafe func call(_ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {
+        unsafe bytes.withUnsafeBytes { bytes in
+            guard let start = bytes.baseAddress else { return -1 }
+            return unsafe body(start.assumingMemoryBound(to: sockaddr.self), socklen_t(bytes.count))
+        }
+    }
+
+    /// Takes the bytes of a `sockaddr`.
+    package init(systemFormat: [UInt8]) { self.init(bytes: systemFormat) }
+
+    /// Asks the resolver for the name of the host; nil if it has none.
+    package func lookUpName() -> String? {
+        var name = [CChar](repeating: 0, count: Int(NI_MAXHOST))
+        let code = unsafe call {
+            unsafe getnameinfo($0, $1, &name, socklen_t(name.count), nil, 0, NI_NAMEREQD)
+        }
+        return code == 0 ? text(name) : nil
+    }
+
+    /// The resolver's reason why a name has no address.
+    package struct UnknownHost: Error { package let reason: String }
+
+    /// Returns the addresses of a host: with `version`, only those of IPv4 or IPv6.
+    ///
+    /// With `isNumeric`, the host must be an address, and no name is resolved.
+    package static func resolve(
+        _ host: String, _ port: Int, version: Int?, isNumeric: Bool
+    ) throws(UnknownHost) -> [NetworkAddress] {
         var hints = unsafe addrinfo()
         unsafe hints.ai_socktype = streamSocket
+        unsafe hints.ai_family = version.map { $0 == 4 ? AF_INET : AF_INET6 } ?? AF_UNSPEC
+        unsafe hints.ai_flags = AI_NUMERICSERV | (isNumeric ? AI_NUMERICHOST : 0)
         var list: UnsafeMutablePointer<addrinfo>? = nil
-        guard unsafe getaddrinfo(host, String(port), &hints, &list) == 0 else { return [] }
+        let code = unsafe getaddrinfo(host, String(port), &hints, &list)
+        guard code == 0 else {
+            throw UnknownHost(reason: unsafe String(cString: gai_strerror(code)))
+        }
         defer { unsafe freeaddrinfo(list) }
         var addresses: [NetworkAddress] = []
         var next = unsafe list
@@ -50,13 +86,6 @@ package struct NetworkAddress: Hashable, Sendable {
             unsafe next = info.ai_next
         }
         return addresses
-    }
-
-    @unsafe func call(_ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {
-        unsafe bytes.withUnsafeBytes { bytes in
-            guard let start = bytes.baseAddress else { return -1 }
-            return unsafe body(start.assumingMemoryBound(to: sockaddr.self), socklen_t(bytes.count))
-        }
     }
 }
 
@@ -198,4 +227,60 @@ package enum StreamSocket {
 
     /// Tells the peer that no more bytes come.
     package static func stopSending(_ socket: CInt) { _ = shutdown(socket, CInt(SHUT_WR)) }
+
+    /// Sends once without a copy, and returns the number of bytes that were taken: 0 after an error.
+    ///
+    /// On Darwin, the owner of the socket must have turned off its signals.
+    package static func offer(_ bytes: RawSpan, to socket: CInt) -> Int {
+        #if canImport(Darwin)
+            let flags: CInt = 0
+        #else
+            let flags = CInt(MSG_NOSIGNAL)
+        #endif
+        return max(
+            0, unsafe bytes.withUnsafeBytes { unsafe send(socket, $0.baseAddress, $0.count, flags) }
+        )
+    }
+
+    /// Lets an IPv6 socket have its port for IPv4 too, whatever the system's default is.
+    package static func includeIPv4(in socket: CInt) {
+        var value: CInt = 0
+        unsafe setsockopt(
+            socket, CInt(IPPROTO_IPV6), IPV6_V6ONLY, &value, socklen_t(MemoryLayout<CInt>.size))
+    }
+
+    /// Returns how long ago the peer's last bytes arrived; nil if the system does not tell.
+    package static func silentMilliseconds(of socket: CInt) -> Int64? {
+        #if os(Linux)
+            var info = tcp_info()
+            var size = socklen_t(MemoryLayout<tcp_info>.size)
+            let result = unsafe getsockopt(socket, CInt(IPPROTO_TCP), TCP_INFO, &info, &size)
+            return result == 0 ? Int64(info.tcpi_last_data_recv) : nil
+        #else
+            return nil
+        #endif
+    }
+
+    /// Returns a blocking socket that is connected to the Unix socket at a path.
+    package static func connect(toPath path: String) throws(SystemError) -> CInt {
+        var address = sockaddr_un()
+        address.sun_family = sa_family_t(AF_UNIX)
+        let name = Array(path.utf8)
+        guard name.count < MemoryLayout.size(ofValue: address.sun_path) else {
+            throw SystemError(ENAMETOOLONG)
+        }
+        unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: name) }
+        let descriptor = prepared(try checked { socket(AF_UNIX, streamSocket, 0) })
+        if connectLocally(descriptor, address) == 0 { return descriptor }
+        defer { Descriptor.close(descriptor) }
+        throw .last
+    }
+}
+
+private func connectLocally(_ socket: CInt, _ address: sockaddr_un) -> CInt {
+    unsafe withUnsafePointer(to: address) {
+        unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+            unsafe connect(socket, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+        }
+    }
 }

@@ -9,7 +9,7 @@ import ServerProbes
 import Specs
 import SystemCalls
 
-/// The `aviary` program, with one subcommand for each verb.
+/// The `aviary` program, with one subcommand for each command.
 package struct AviaryCommand: AsyncParsableCommand {
     /// The program's name, version and subcommands.
     package static let configuration = CommandConfiguration(
@@ -25,7 +25,7 @@ package struct AviaryCommand: AsyncParsableCommand {
         version: AviaryVersion.number,
         subcommands: [
             EntrypointCommand.self, HostServiceCommand.self, CommandGuard.self,
-            BackupObserverCommand.self, ConsoleRelayCommand.self, AdminPassageCommand.self,
+            BackupObserverCommand.self, ConsoleRelayCommand.self, AdminTunnelCommand.self,
         ],
         groupedSubcommands: [
             CommandGroup(
@@ -88,13 +88,13 @@ package struct AviaryCommand: AsyncParsableCommand {
         _ = EntrypointCommand.preparedAsRoot
     }
 
-    /// Runs the verb of this process's command line.
+    /// Runs the command of this process's command line.
     ///
     /// `commit` is what the program was built from, and `tag` its name; empty if it has none.
     ///
     /// The parser's own `main` would end the program in an ordinary way after each Ctrl-C.
     package static func program(commit: String, tag: String) async {
-        // A broken connection is an error of one verb. It must not end the program.
+        // A broken connection is an error of one command. It must not end the program.
         Program.ignoreBrokenPipes()
         if let complaint = Program.missingKernelFiles {
             Program.note("aviary: \(complaint)")
@@ -119,7 +119,7 @@ package struct AviaryCommand: AsyncParsableCommand {
             return
         }
         if let word = words.first,
-            let complaint = shellCommand(words) ?? unknownVerb(word) ?? negativeNumber(words)
+            let complaint = shellCommand(words) ?? unknownSubcommand(word) ?? negativeNumber(words)
         {
             Program.note("aviary: " ++ complaint)
             exit(withError: ExitCode(ExitStatus.misused.rawValue))
@@ -134,12 +134,12 @@ package struct AviaryCommand: AsyncParsableCommand {
         (tag.isEmpty ? "" : "tag \(tag)\n") + "commit \(commit)"
     }
 
-    /// Runs the verb that these arguments name, and ends the program if it fails.
+    /// Runs the command that these arguments name, and ends the program if it fails.
     private static func run(_ arguments: [String]) async {
         do {
             var command = try await asyncParseAsRoot(arguments)
-            if var verb = command as? any AsyncParsableCommand {
-                try await verb.run()
+            if var subcommand = command as? any AsyncParsableCommand {
+                try await subcommand.run()
             } else {
                 try command.run()
             }
@@ -151,19 +151,19 @@ package struct AviaryCommand: AsyncParsableCommand {
 
     /// Returns the message for a negative number, which the parser would take for an option.
     static func negativeNumber(_ words: [String]) -> Message? {
-        guard let verb = words.first else { return nil }
+        guard let subcommand = words.first else { return nil }
         let place = words.indices.dropFirst().first { place in
             let isValue = words[place - 1].hasPrefix("-") && Int(words[place - 1]) == nil
             return !isValue && (Int(words[place]) ?? 0) < 0
         }
         guard let number = place.map({ words[$0] }) else { return nil }
-        switch verb {
+        switch subcommand {
         case "scale":
             return "scale takes the new number of voting servers, 1 to 255, and not \(number); to "
                 ++ "remove servers: '\(run: .remove, "ID")'"
         case "start", "stop", "restart", "kill", "pause", "resume", "logs", "remove", "replace",
             "roll":
-            return "\(verb) takes server ids, not \(number); '\(run: .status)' shows them"
+            return "\(subcommand) takes server ids, not \(number); '\(run: .status)' shows them"
         default: return nil
         }
     }
@@ -184,15 +184,15 @@ package struct AviaryCommand: AsyncParsableCommand {
         "getAllChildrenNumber", "setquota", "listquota", "delquota",
     ]
 
-    /// Returns the message for an unknown verb; the parser would only call it unexpected.
-    static func unknownVerb(_ word: String) -> Message? {
-        let verbs = configuration.subcommands.compactMap { $0.configuration.commandName }
-        guard !word.hasPrefix("-"), word != "help", !verbs.contains(word) else { return nil }
-        let hint = meantVerb(word, among: verbs).map { ". Did you mean \($0)?" } ?? "."
-        return "unknown verb \(word)\(hint) 'aviary --help' lists all verbs"
+    /// Returns the message for an unknown command; the parser would only call it unexpected.
+    static func unknownSubcommand(_ word: String) -> Message? {
+        let subcommands = configuration.subcommands.compactMap { $0.configuration.commandName }
+        guard !word.hasPrefix("-"), word != "help", !subcommands.contains(word) else { return nil }
+        let hint = meantSubcommand(word, among: subcommands).map { ". Did you mean \($0)?" } ?? "."
+        return "unknown subcommand \(word)\(hint) 'aviary --help' lists all subcommands"
     }
 
-    /// Names that other programs use for our verbs.
+    /// Names that other programs use for our commands.
     private static let synonyms = [
         "list": "ls", "ps": "status", "info": "status", "create": "up", "launch": "up", "run": "up",
         "delete": "down --purge", "destroy": "down --purge", "rm": "down --purge",
@@ -201,10 +201,10 @@ package struct AviaryCommand: AsyncParsableCommand {
         "migrate": "takeover", "dashboard": "console", "ui": "console", "web": "console",
     ]
 
-    /// Returns the verb for a synonym, a verb with the same letters in another order, or the
-    /// nearest verb.
-    private static func meantVerb(_ word: String, among verbs: [String]) -> String? {
-        synonyms[word] ?? verbs.first { $0.sorted() == word.sorted() }
-            ?? NearestWord.of(word, in: verbs)
+    /// Returns the command for a synonym, a command with the same letters in another order, or the
+    /// nearest command.
+    private static func meantSubcommand(_ word: String, among subcommands: [String]) -> String? {
+        synonyms[word] ?? subcommands.first { $0.sorted() == word.sorted() }
+            ?? NearestWord.of(word, in: subcommands)
     }
 }

@@ -12,7 +12,7 @@ enum TLSProbe {
     ///
     /// All servers usually have the same settings.
     private static let serversMax = 3
-    private static let patience = TimeAmount.milliseconds(500)
+    private static let timeout = TimeAmount.milliseconds(500)
 
     /// The smallest client hello of TLS 1.2: one record with one cipher suite and no extensions.
     private static let greeting: [UInt8] =
@@ -31,9 +31,9 @@ enum TLSProbe {
     private static func speaksTLS(_ server: ServerAddress) async -> Bool {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: Bool.self)
-        let alarm = loop.scheduleTask(in: patience) { answer.succeed(false) }
+        let alarm = loop.scheduleTask(in: timeout) { answer.succeed(false) }
         let channel = ClientBootstrap(group: loop)
-            .connectTimeout(patience)
+            .connectTimeout(timeout)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(FirstByte(answer: answer))

@@ -1,8 +1,8 @@
-// The program's entry point. The verbs are defined in AviaryCommands.
+// The program's entry point. The subcommands are defined in Commands.
 
 import ArgumentParser
-import Commands
 import CCommit
+import Commands
 
 AviaryCommand.begin()
 // Only this small target is compiled again after each commit.

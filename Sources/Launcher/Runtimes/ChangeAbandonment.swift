@@ -86,7 +86,7 @@ extension EnsembleFolder {
             try forgetWanted()
             return result
         }
-        // Keep the strays in the record, so that the verb that stops them can find them.
+        // Keep the strays in the record, so that the command that stops them can find them.
         var all = result.spec
         all.servers += record.servers.filter { result.strays.contains($0.id) }
         all.servers.sort { $0.id < $1.id }

@@ -33,8 +33,8 @@ struct EnsembleObserver {
             place(server, merged)
             let there = desired.servers.first { $0.id == server.id }
             if let there,
-                Sites.site(of: server, in: merged, folder: folder.path)
-                    !== Sites.site(of: there, in: desired, folder: folder.path)
+                Hosts.host(of: server, in: merged, folder: folder.path)
+                    !== Hosts.host(of: there, in: desired, folder: folder.path)
             {
                 places[server.id]?.movesTo = there.host
             }
@@ -88,7 +88,7 @@ extension EnsembleObserver {
     /// The files of a server, and its client address.
     private struct Place {
         let id: Int
-        var place: ServerPlace
+        var place: ProbeAddress
         /// Nil for a member that another launcher has started: it is in no record.
         let files: ServerFolder?
         var member: Member?
@@ -96,13 +96,13 @@ extension EnsembleObserver {
 
         init(_ files: ServerFolder) {
             id = files.server.id
-            place = ServerPlace(host: files.clientHost, port: files.server.ports.client)
+            place = ProbeAddress(host: files.clientHost, port: files.server.ports.client)
             self.files = files
         }
 
         init(_ member: Member) {
             id = Int(member.id.rawValue)
-            place = ServerPlace(member)
+            place = ProbeAddress(member)
             files = nil
             self.member = member
         }
@@ -112,8 +112,8 @@ extension EnsembleObserver {
         }
 
         mutating func adopt(_ member: Member) {
-            place = ServerPlace(member)
-            if let host = files?.site.clientHost { place.host = host }
+            place = ProbeAddress(member)
+            if let host = files?.host.clientHost { place.host = host }
         }
 
         func observed(pid: Int32?) -> ObservedServer {
@@ -125,7 +125,7 @@ extension EnsembleObserver {
                 return server
             }
             server.isRunning = pid != nil
-            server.isUnreachable = !server.isRunning && files.site.problem != nil
+            server.isUnreachable = !server.isRunning && files.host.problem != nil
             server.movesTo = movesTo
             server.isStoppedOnPurpose = !server.isRunning && files.isStoppedOnPurpose
             server.files = files.state

@@ -61,8 +61,8 @@ final class EnsembleSession: AdminSession {
         guard let server = client.current.server else { return false }
         var others = access
         others.addresses.servers.removeAll { $0 == server }
-        let place = ServerPlace(host: server.host, port: server.port)
-        guard !others.addresses.servers.isEmpty, ServerPlace.summaries([place])[0].isLeaderOfApache
+        let place = ProbeAddress(host: server.host, port: server.port)
+        guard !others.addresses.servers.isEmpty, ProbeAddress.summaries([place])[0].isLeaderOfApache
         else { return false }
         await session.close()
         session = VerifiedSession(others)

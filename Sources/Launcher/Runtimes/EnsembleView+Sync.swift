@@ -8,12 +8,12 @@ extension EnsembleView {
     /// counts as many.
     ///
     /// `places` and `summaries` belong to `servers`, in the same order.
-    package mutating func judge(_ places: [ServerPlace], _ summaries: [ServerSummary]) {
+    package mutating func judge(_ places: [ProbeAddress], _ summaries: [ServerSummary]) {
         guard let leader = servers.firstIndex(where: { $0.mode == .leader }),
             let last = summaries[leader].zxid
         else { return }
         let others = servers.count { $0.mode == .follower }
-        let figures = ServerFigures(ServerPlace.ask("mntr", [places[leader]])[0])
+        let figures = ServerFigures(ProbeAddress.ask("mntr", [places[leader]])[0])
         let isTrusted = UpToDate.leaderCounts(figures.syncedLearners, followers: others)
         for index in servers.indices {
             guard servers[index].mode != nil else { continue }

@@ -21,7 +21,7 @@ package final class ExternalRoll {
     package let product: ServerProduct?
 
     /// Other addresses of the servers, by id, for a launcher that cannot reach those of the members.
-    package var doors: [Int: ServerPlace] = [:]
+    package var doors: [Int: ProbeAddress] = [:]
 
     package let spec: EnsembleSpec
     private let restarter: any ServerRestarter
@@ -143,7 +143,7 @@ package final class ExternalRoll {
 
     /// Restarts a server, and returns when the restart was detected.
     func restart(
-        _ member: Member, at place: ServerPlace, _ step: ChangeStep, _ view: EnsembleView
+        _ member: Member, at place: ProbeAddress, _ step: ChangeStep, _ view: EnsembleView
     ) throws {
         let turn = RollTurn(self, member, at: place, step, role: view.server(member.id)?.mode)
         defer { turn.watch.end() }

@@ -82,7 +82,7 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
         }
         let members = all.values.sorted { $0.id < $1.id }
         let places = members.map { place(of: $0) }
-        let summaries = ServerPlace.summaries(places)
+        let summaries = ProbeAddress.summaries(places)
         canHandOver = zip(members, summaries).allSatisfy { member, summary in
             committed?.isVoter(member.id) != true || summary.product == .aviary
         }
@@ -133,14 +133,14 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     ///
     /// A static configuration may leave the client port to the zoo.cfg of each server. Then the
     /// port of the spec is used.
-    private func place(of member: Member) -> ServerPlace {
+    private func place(of member: Member) -> ProbeAddress {
         if let door = roll?.doors[member.id.number] { return door }
         var member = member
         let desired = goal.member(member.id)
         member.client = member.client ?? desired?.client
         // A server's own configuration may have a wildcard there.
         if member.quorum.isWildcard, let desired { member.quorum.host = desired.quorum.host }
-        return ServerPlace(member)
+        return ProbeAddress(member)
     }
 
     func record(_ view: EnsembleView) throws {
@@ -235,7 +235,7 @@ extension ExternalRuntime: ChangeAdvice {
     func standing(of id: ServerID) -> (address: String, advice: Message) {
         let place = (known[id] ?? goal.member(id)).map { self.place(of: $0) }
         let remedy: Message
-        switch place.flatMap({ ServerPlace.ask("srvr", [$0])[0] }).map({ ServerSummary($0) }) {
+        switch place.flatMap({ ProbeAddress.ask("srvr", [$0])[0] }).map({ ServerSummary($0) }) {
         case nil where asked.contains(id):
             remedy = "It does not answer there: start it with the members shown above"
         case nil:

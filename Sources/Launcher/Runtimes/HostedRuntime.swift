@@ -41,7 +41,7 @@ final class HostedRuntime: ChangeRuntime {
         for server in store.desired.servers {
             let source = server.binary ?? store.desired.image ?? binary
             guard known.insert(source).inserted else { continue }
-            try ServerFolder(server, of: store.desired, in: folder.path).site.require(source)
+            try ServerFolder(server, of: store.desired, in: folder.path).host.require(source)
         }
     }
 
@@ -152,10 +152,10 @@ final class HostedRuntime: ChangeRuntime {
             }
             do {
                 try files.markRemoved(version: version, in: files.fileSystem)
-                files.site.dismantle([files])
+                files.host.dismantle([files])
                 try files.putAside(version: version)
             } catch {
-                guard files.spec.runtime == .ssh, let problem = files.site.problem else {
+                guard files.host.isRemote, let problem = files.host.problem else {
                     throw error
                 }
                 // If the server must move, its id must not exist on two hosts.

@@ -16,11 +16,11 @@ final class LeadWatch: Sendable {
     private let isOver = Mutex(false)
 
     /// Begins to watch the servers at these client addresses.
-    init(_ places: [ServerPlace], _ note: @escaping @Sendable () -> Void) {
+    init(_ places: [ProbeAddress], _ note: @escaping @Sendable () -> Void) {
         thread.run { [self] in
             var count = 0
             while !isOver.withLock({ $0 }) {
-                let isLed = ServerPlace.summaries(places).contains {
+                let isLed = ProbeAddress.summaries(places).contains {
                     $0.mode == "leader" && $0.product == .aviary
                 }
                 if isLed { return note() }

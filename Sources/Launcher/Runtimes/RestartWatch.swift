@@ -11,12 +11,12 @@ import SystemCalls
 /// not answer. If a new process has taken its place at once, counters that only grow are smaller
 /// than before.
 final class RestartWatch: Sendable {
-    private let place: ServerPlace
+    private let place: ProbeAddress
     private let thread = OwnThread("restart watch")
     private let state = Mutex((isOver: false, hasSeenRestart: false))
 
     /// Records the present state of the server, and begins to watch it.
-    init(_ place: ServerPlace) {
+    init(_ place: ProbeAddress) {
         self.place = place
         let before = ProcessFigures(of: place)
         thread.run { [self] in watch(since: before) }
@@ -61,7 +61,7 @@ enum ListenerProbe {
     private static let timeout = 1.0
 
     /// Returns what answers at this address now.
-    static func answer(of place: ServerPlace) -> Answer {
+    static func answer(of place: ProbeAddress) -> Answer {
         let answers = NetworkAddress.resolve(place.host, place.port).map { ask($0) }
         if answers.contains(.something) { return .something }
         return answers.isEmpty || answers.contains(.unknown) ? .unknown : .nothing
@@ -84,7 +84,7 @@ enum ListenerProbe {
     /// Keeps a connection open until the other side closes it, but for one second at most.
     ///
     /// The other host can disappear without closing the connection.
-    static func hold(_ place: ServerPlace, until isOver: () -> Bool) {
+    static func hold(_ place: ProbeAddress, until isOver: () -> Bool) {
         let end = MonotonicClock.seconds() + timeout
         for address in NetworkAddress.resolve(place.host, place.port) {
             let left = end - MonotonicClock.seconds()
@@ -122,8 +122,8 @@ struct ProcessFigures: Equatable {
         }
     }
 
-    fileprivate init(of place: ServerPlace) {
-        self.init(ServerFigures(ServerPlace.ask("mntr", [place])[0]))
+    fileprivate init(of place: ProbeAddress) {
+        self.init(ServerFigures(ProbeAddress.ask("mntr", [place])[0]))
     }
 
     /// Whether `new` belongs to a process that has started later.

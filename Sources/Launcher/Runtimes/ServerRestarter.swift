@@ -28,14 +28,14 @@ package struct RollTurn {
     package let roll: ExternalRoll
     package let member: Member
     /// Its client address.
-    package let place: ServerPlace
+    package let place: ProbeAddress
     let watch: RestartWatch
     private let step: ChangeStep
     private let role: ObservedServer.Mode?
 
     /// Begins to watch the server.
     init(
-        _ roll: ExternalRoll, _ member: Member, at place: ServerPlace, _ step: ChangeStep,
+        _ roll: ExternalRoll, _ member: Member, at place: ProbeAddress, _ step: ChangeStep,
         role: ObservedServer.Mode?
     ) {
         self.roll = roll

@@ -61,7 +61,6 @@ package struct SSHSettings: Equatable, Sendable {
     /// The folder on each host that holds the program and all ensembles.
     package var directory = "/var/lib/aviary"
 
-    /// Creates the default settings.
     package init() {}
 }
 

@@ -13,7 +13,7 @@ extension BackupSource {
     /// It reads the files of an ensemble of this machine. Other servers tell their administrator.
     func clients(of members: Membership) -> [ClientSource] {
         if server == nil, config == nil, case .managed(let found)? = try? own() {
-            return found.servers.filter { $0.site.problem == nil }.map {
+            return found.servers.filter { $0.host.problem == nil }.map {
                 ClientSource(server: $0.server.id, .directory($0.dataDirectory, $0.fileSystem))
             }
         }
@@ -39,8 +39,8 @@ extension BackupSource {
             return []
         }
         let others = members.members.filter { Int($0.id.description) != known && $0.client != nil }
-        let places = others.map { ServerPlace($0) }
-        return zip(zip(others, places), ServerPlace.ask("mntr", places)).compactMap {
+        let places = others.map { ProbeAddress($0) }
+        return zip(zip(others, places), ProbeAddress.ask("mntr", places)).compactMap {
             pair, answer in
             guard let id = Int(pair.0.id.description),
                 let port = ServerFigures(answer).count("zk_admin_port")

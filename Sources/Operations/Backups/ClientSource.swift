@@ -47,7 +47,7 @@ package struct ClientSource: Sendable {
             switch source.place {
             case .directory(let path, let fileSystem): try tail.read(path, of: fileSystem, take)
             case .administration(let host, let port, let authentication):
-                let place = ServerPlace(host: host, port: port)
+                let place = ProbeAddress(host: host, port: port)
                 for _ in 0..<Reader.answersMax {
                     let answer = AdminAnswer.ask(
                         "connections?records=\(next)", [place], authentication: authentication)

@@ -16,7 +16,6 @@ package enum KeepRule {
         /// The newest snapshot that was read back and is sound; a later one proves nothing yet.
         package var checked: Zxid
 
-        /// Creates a part.
         package init(
             path: String, snapshots: [(file: DataFile, time: Int64)], logs: [DataFile],
             checked: Zxid
@@ -35,7 +34,6 @@ package enum KeepRule {
         /// The last transaction that was read.
         package var zxid: Zxid
 
-        /// Creates a position.
         package init(part: String, zxid: Zxid) {
             self.part = part
             self.zxid = zxid

@@ -24,7 +24,7 @@ package struct ObserverWatch: Sendable {
     /// The first and the longest pause before the members are read again, in milliseconds.
     private static let pauses: ClosedRange<Int64> = 1000...30_000
     /// How long the observer may be without a leader before the user hears of it, in milliseconds.
-    private static let patience: Int64 = 3000
+    private static let timeout: Int64 = 3000
 
     /// What else the user can do without a connection.
     package var advice = ""
@@ -89,13 +89,13 @@ package struct ObserverWatch: Sendable {
         return [.say("in step\(delay), at \(condition.last)")]
     }
 
-    /// Tells the user of a long copy, after `patience` and then every ten seconds.
+    /// Tells the user of a long copy, after `timeout` and then every ten seconds.
     private mutating func copying(_ now: Int64, heard: Int64) -> [Action] {
         (isInStep, lostAt) = (false, lostAt ?? now)
-        let (begunAt, nextWord) = copy ?? (now, now + ObserverWatch.patience)
+        let (begunAt, nextWord) = copy ?? (now, now + ObserverWatch.timeout)
         copy = (begunAt, now < nextWord ? nextWord : now + 10_000)
         // A copy that lasts shows a connection. One that fails at once, again and again, does not.
-        if now - begunAt >= ObserverWatch.patience { (lostAt, nextSearch) = (now, now + pause) }
+        if now - begunAt >= ObserverWatch.timeout { (lostAt, nextSearch) = (now, now + pause) }
         guard now >= nextWord else { return [] }
         let silence = now - max(heard, begunAt)
         let doubt = silence < 5000 ? "" : "; nothing has arrived for \(silence / 1000) s"
@@ -118,7 +118,7 @@ package struct ObserverWatch: Sendable {
         guard now >= nextSearch else { return [] }
         pause = min(pause * 2, ObserverWatch.pauses.upperBound)
         nextSearch = now + pause
-        guard !isTold, now - lostAt >= ObserverWatch.patience else { return [.findMembers] }
+        guard !isTold, now - lostAt >= ObserverWatch.timeout else { return [.findMembers] }
         isTold = true
         let words =
             reason.map { ": \($0)" }

@@ -33,7 +33,7 @@ final class StreamRun: Sendable {
     /// A command that has run for so long is right, in seconds.
     private static let soundSeconds = 60.0
     /// How long the command may take to end after the end of the stream, in seconds.
-    private static let patience = 600.0
+    private static let timeout = 600.0
     /// How long the command may read nothing before the user hears of it, in seconds.
     private static let silenceMax = 60.0
     /// How long the command may take to store what it has read, in seconds.
@@ -133,7 +133,7 @@ final class StreamRun: Sendable {
             let isLast = isStopped
             let bytes: [UInt8]
             do throws(StorageError) { bytes = try stream.next(now: StreamRun.now) } catch {
-                _ = program.end(seconds: StreamRun.patience)
+                _ = program.end(seconds: StreamRun.timeout)
                 return "the stream has ended, because \(error.path) \(error.message)"
             }
             if let position = stream.position { note(position) }
@@ -142,7 +142,7 @@ final class StreamRun: Sendable {
             guard bytes.isEmpty else { continue }
             if isLast {
                 _ = send(TarHeader.end, to: program)
-                let ending = program.finish(seconds: StreamRun.patience)
+                let ending = program.finish(seconds: StreamRun.timeout)
                 if ending != .exited(status: 0) {
                     say("the command ended \(ending?.text ?? "not at all")")
                 }
@@ -153,7 +153,7 @@ final class StreamRun: Sendable {
         }
         let reason = interruption
         // A command that hangs does not notice the end of its input either.
-        let ending = program.end(seconds: silence > StreamRun.silenceMax ? 10 : StreamRun.patience)
+        let ending = program.end(seconds: silence > StreamRun.silenceMax ? 10 : StreamRun.timeout)
         return reason ?? "the command ended \(ending?.text ?? "not at all")"
     }
 
@@ -199,7 +199,7 @@ final class StreamRun: Sendable {
             }
         }
         let (isStopped, silence) = (isStopped, silence)
-        guard interruption == nil, !isStopped || silence < StreamRun.patience else { return false }
+        guard interruption == nil, !isStopped || silence < StreamRun.timeout else { return false }
         // At its end the program waits before the eyes of the user.
         guard silence > (isStopped ? 2 : StreamRun.silenceMax) else { return true }
         let isTold = state.withLock { state in

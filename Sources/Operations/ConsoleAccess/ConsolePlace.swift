@@ -19,7 +19,7 @@ package struct ConsolePlace {
 
     /// The address for a browser on this machine; nil if it needs a relay.
     package var address: String? {
-        isDirect ? "\(scheme)://\(ServerPlace(host: host, port: port).text)/console" : nil
+        isDirect ? "\(scheme)://\(ProbeAddress(host: host, port: port).text)/console" : nil
     }
 
     /// The address in JSON.

@@ -92,20 +92,20 @@ struct DoctorVisit {
         let process = ServerProcess(folder)
         let pid = process.pid
         facts.isRunning = pid != nil
-        facts.unreachable = pid == nil ? folder.site.problem : nil
+        facts.unreachable = pid == nil ? folder.host.problem : nil
         guard facts.unreachable == nil else { return facts }
-        facts.isPaused = pid.flatMap { folder.site.usage(of: folder, $0) }?.isPaused ?? false
-        facts.isStoppedOnPurpose = ensemble.isMeantToBeStopped(folder)
+        facts.isPaused = pid.flatMap { folder.host.usage(of: folder, $0) }?.isPaused ?? false
+        facts.isStoppedOnPurpose = folder.isStoppedOnPurpose
         readConfiguration(of: folder, &facts)
         readData(of: folder, &facts)
-        facts.addresses = folder.site.addresses(of: folder.server.host)
-        facts.clock = folder.site.clock
+        facts.addresses = folder.host.addresses(of: folder.server.host)
+        facts.clock = folder.host.clock
         facts.binary = folder.server.binary
         guard !facts.isRunning else { return facts }
         facts.failure = folder.failureToStart
         facts.damage = damage(of: folder) ?? facts.failure.flatMap { StorageError.damage(in: $0) }
         guard !isPassive else { return facts }
-        facts.takenPorts = folder.site.taken(folder.server.ports).map { taken in
+        facts.takenPorts = folder.host.taken(folder.server.ports).map { taken in
             var taken = taken
             taken.holder = ensemble.folder.holder(of: taken.port)
             return taken
@@ -132,9 +132,9 @@ struct DoctorVisit {
     }
 
     private func readData(of folder: ServerFolder, _ facts: inout ServerFacts) {
-        facts.data = folder.site.inspect(folder.dataDirectory, measuresSpeed: !isPassive)
+        facts.data = folder.host.inspect(folder.dataDirectory, measuresSpeed: !isPassive)
         facts.logs =
-            folder.server.dataLogDir.map { folder.site.inspect($0, measuresSpeed: !isPassive) }
+            folder.server.dataLogDir.map { folder.host.inspect($0, measuresSpeed: !isPassive) }
             ?? facts.data
         if let line = read(folder.dataDirectory + "/myid", folder) {
             let first = line.split(separator: "\n", omittingEmptySubsequences: false).first ?? ""

@@ -41,10 +41,10 @@ package struct ExistingServers {
     }
 
     /// Returns the first of the addresses whose server is standalone.
-    package func standalone() throws -> ServerPlace? {
+    package func standalone() throws -> ProbeAddress? {
         guard isLive else { return nil }
-        let places = try addresses().map { ServerPlace(host: $0.host, port: $0.port) }
-        return zip(places, ServerPlace.summaries(places)).first { $1.mode == "standalone" }?.0
+        let places = try addresses().map { ProbeAddress(host: $0.host, port: $0.port) }
+        return zip(places, ProbeAddress.summaries(places)).first { $1.mode == "standalone" }?.0
     }
 
     /// Returns a spec of the servers, with notes about what it cannot express.
@@ -76,8 +76,8 @@ package struct ExistingServers {
         guard let addresses = try? ConnectString(word), addresses.servers.count == 1 else {
             return nil
         }
-        let place = ServerPlace(host: addresses.servers[0].host, port: addresses.servers[0].port)
-        guard ServerPlace.summaries([place])[0].mode == "standalone" else { return nil }
+        let place = ProbeAddress(host: addresses.servers[0].host, port: addresses.servers[0].port)
+        guard ProbeAddress.summaries([place])[0].mode == "standalone" else { return nil }
         return ServerSpec(
             id: 1, host: place.host, isObserver: false,
             ports: Ports(client: place.port, quorum: 2888, election: 3888), arePortsChosen: true)

@@ -101,11 +101,11 @@ extension EnsembleImport {
     private static func corrected(_ servers: [LiveServer]) -> [LiveServer] {
         guard servers.contains(where: { $0.members.version == 0 }) else { return servers }
         var found = servers
-        let places = found.map { ServerPlace(host: $0.address.host, port: $0.address.port) }
-        for (index, summary) in ServerPlace.summaries(places).enumerated() {
+        let places = found.map { ProbeAddress(host: $0.address.host, port: $0.address.port) }
+        for (index, summary) in ProbeAddress.summaries(places).enumerated() {
             found[index].epoch = summary.zxid?.epoch
             guard summary.isLeaderOfApache, found[index].members.version == 0 else { continue }
-            let answer = ServerPlace.ask("conf", [places[index]])[0]
+            let answer = ProbeAddress.ask("conf", [places[index]])[0]
             let shown = Membership.shown(in: answer ?? "")
             found[index].members = shown ?? found[index].members
             found[index].isDoubtful = shown == nil

@@ -93,7 +93,7 @@ package final class EnsembleTakeover {
         let found = try await imported(existing, as: name ?? EnsembleTakeover.name(from: sources))
         guard found.spec.runtime == .external else {
             let port = found.spec.servers.first?.ports.client ?? 2181
-            throw alone(at: ServerPlace(host: "localhost", port: port))
+            throw alone(at: ProbeAddress(host: "localhost", port: port))
         }
         // The notes are about Aviary and its specs.
         if product == .aviary {
@@ -125,7 +125,7 @@ package final class EnsembleTakeover {
         return (latest, obstacle)
     }
 
-    private func roll(_ spec: EnsembleSpec, doors: [Int: ServerPlace]) throws -> ExternalRoll {
+    private func roll(_ spec: EnsembleSpec, doors: [Int: ProbeAddress]) throws -> ExternalRoll {
         let roll = try ExternalRoll(spec, to: product, by: replacer, seconds: timeout, home: home) {
             [resume] _ in resume
         }
@@ -156,11 +156,11 @@ package final class EnsembleTakeover {
     /// Returns the named addresses of all servers, if the members' own ones lead nowhere from here.
     ///
     /// Servers in containers have names that only containers know, and published ports.
-    private static func doors(_ found: EnsembleImport) -> [Int: ServerPlace] {
+    private static func doors(_ found: EnsembleImport) -> [Int: ProbeAddress] {
         guard found.named.count == found.spec.servers.count else { return [:] }
-        let own = found.spec.servers.map { ServerPlace(host: $0.host, port: $0.ports.client) }
-        guard ServerPlace.summaries(own).allSatisfy({ $0.version == nil }) else { return [:] }
-        return found.named.mapValues { ServerPlace(host: $0.host, port: $0.port) }
+        let own = found.spec.servers.map { ProbeAddress(host: $0.host, port: $0.ports.client) }
+        guard ProbeAddress.summaries(own).allSatisfy({ $0.version == nil }) else { return [:] }
+        return found.named.mapValues { ProbeAddress(host: $0.host, port: $0.port) }
     }
 
     /// The name of an ensemble that has none: the first source, without characters that names do not
@@ -172,7 +172,7 @@ package final class EnsembleTakeover {
     }
 
     /// The error for a server without others, with what to type instead.
-    private func alone(at place: ServerPlace) -> LauncherError {
+    private func alone(at place: ProbeAddress) -> LauncherError {
         LauncherError(
             .misused,
             "the server at \(place.text) stands alone, so its clients must wait while it is "
@@ -180,7 +180,7 @@ package final class EnsembleTakeover {
     }
 
     /// Checks what can be known about the settings without a login on the hosts.
-    private func review(_ spec: EnsembleSpec, doors: [Int: ServerPlace]) throws {
+    private func review(_ spec: EnsembleSpec, doors: [Int: ProbeAddress]) throws {
         guard product == .aviary, hosts == nil else { return }
         let review = SettingsReview(spec, doors: doors)
         for line in review.notes { note(Message(line)) }

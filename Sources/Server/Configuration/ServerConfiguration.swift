@@ -179,7 +179,6 @@ package struct ServerConfiguration: Equatable, Sendable {
     /// All entries in the order of the file, for rewriting it.
     package var entries: [PropertiesFile.Entry] = []
 
-    /// Creates the default settings.
     package init() {}
 }
 
@@ -225,7 +224,6 @@ package struct QuorumLimits: Equatable, Sendable {
     /// Whether every learner gets a snapshot, for tests (`forceSnapshotSync`).
     package var sendsSnapshotsOnly = false
 
-    /// Creates the default limits.
     package init() {}
 }
 

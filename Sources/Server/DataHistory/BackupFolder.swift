@@ -39,7 +39,6 @@ package struct BackupFolder {
         /// its tree while it sends it.
         package var zxid: Zxid
 
-        /// Creates a beginning.
         package init(time: Int64, zxid: Zxid) {
             self.time = time
             self.zxid = zxid

@@ -12,7 +12,7 @@ package struct AdminAnswer {
     private let settings: AdminFields
 
     /// Asks all AdminServers at the same time.
-    package static func ask(_ places: [ServerPlace]) -> [AdminAnswer] {
+    package static func ask(_ places: [ProbeAddress]) -> [AdminAnswer] {
         let commands = ["server_stats", "monitor", "configuration"]
         let texts = FourLetterClient.ask(
             places.flatMap { place in commands.map { question($0, place) } }
@@ -27,7 +27,7 @@ package struct AdminAnswer {
     ///
     /// The AdminServer closes the connection after its answer, like the client port after a word.
     private static func question(
-        _ command: String, _ place: ServerPlace, header: String = ""
+        _ command: String, _ place: ProbeAddress, header: String = ""
     ) -> FourLetterClient.Question {
         FourLetterClient.Question(
             word: "GET /commands/\(command) HTTP/1.0\r\n\(header)\r\n", host: place.host,
@@ -38,7 +38,7 @@ package struct AdminAnswer {
     ///
     /// `authentication` is `user:password`. Send it only to servers that are known to be the right ones.
     package static func ask(
-        _ command: String, _ places: [ServerPlace], authentication: String? = nil
+        _ command: String, _ places: [ProbeAddress], authentication: String? = nil
     ) -> [JSONValue?] {
         let header = authentication.map { "Authorization: digest \($0)\r\n" } ?? ""
         return FourLetterClient.ask(places.map { question(command, $0, header: header) }).map {

@@ -28,7 +28,6 @@ package struct ServerWarning: Hashable, Sendable {
     /// Whether clients or servers fail already.
     package let isError: Bool
 
-    /// Creates a warning.
     package init(_ kind: EarlyWarning, _ text: String, isError: Bool = false) {
         self.kind = kind
         self.text = text

@@ -57,11 +57,6 @@ package enum FourLetterClient {
         return texts.isEmpty ? nil : texts
     }
 
-    /// Returns the addresses of a host name, each as the bytes of a socket address.
-    package static func resolve(_ host: String, _ port: Int) -> [[UInt8]] {
-        NetworkAddress.resolve(host, port).map(\.systemFormat)
-    }
-
     /// The state of one question: first the addresses that are left to try, then the answer so far.
     private struct Conversation {
         let word: String

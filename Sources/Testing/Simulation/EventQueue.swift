@@ -20,7 +20,6 @@ package struct EventQueue<Event> {
     private var free: [Int] = []
     private var sequence: UInt64 = 0
 
-    /// Creates an empty queue.
     package init() {}
 
     /// The number of scheduled events.

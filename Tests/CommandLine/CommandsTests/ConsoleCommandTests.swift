@@ -23,7 +23,7 @@ struct ConsoleCommandTests {
         let servers = (1...3).map { id in
             var glance = ServerGlance(id: ServerID(Int64(id)))
             glance.state = id <= silentCount ? .unreachable : .follower
-            return ShownServer(place: ServerPlace(host: "zk\(id)", port: 2181), glance: glance)
+            return ShownServer(place: ProbeAddress(host: "zk\(id)", port: 2181), glance: glance)
         }
         let serving = Set(servers.dropFirst(silentCount).map(\.glance.id))
         let findings = ConsoleFinding.of(servers, QuorumMargin(membership, synced: serving))

@@ -20,7 +20,7 @@ TYPED = [  # arguments, exit code, parts of the message
     (("up", "-n", "3", "a.yaml"), 64, ["leave out -n"]),
     (("up", "--json"), 64, ["--detach"]),
     (("up", "--ensemble", "../x"), 64, ["letters, digits", "../x"]),
-    (("statsu",), 64, ["unknown verb statsu", "status", "aviary --help"]),
+    (("statsu",), 64, ["unknown subcommand statsu", "status", "aviary --help"]),
     (("status",), 69, ["no ensemble", "aviary up", "AVIARY_HOME"]),
     (("use", "nosuch"), 69, ["nosuch", "aviary up --ensemble nosuch"]),
     (("stop",), 64, ["<ids>"]),

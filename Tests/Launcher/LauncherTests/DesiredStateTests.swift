@@ -1,4 +1,4 @@
-// Verbs that edit the desired state, and saved plans.
+// Commands that edit the desired state, and saved plans.
 
 import AviaryRecords
 import Messages

@@ -24,7 +24,7 @@ private func withServer(_ body: (ServerFolder) throws -> Void) throws {
     try body(ServerFolder(spec.servers[0], of: spec, in: folder.path))
 }
 
-private let place = ServerPlace(host: "localhost", port: 2181)
+private let place = ProbeAddress(host: "localhost", port: 2181)
 
 @Test func `a server is recognised by its process and its data directory`() throws {
     try withServer { server throws in

@@ -29,7 +29,7 @@ import Testing
     ("/a,b/\"c\"", "type=bind,\"source=/a,b/\"\"c\"\"\",\"target=/a,b/\"\"c\"\"\",readonly"),
 ])
 func `a file is mounted at its own path, whatever its name`(path: String, words: String) {
-    #expect(ContainerSite.mount(path) == words)
+    #expect(DockerHost.mount(path) == words)
 }
 
 @Test func `a program beside servers in containers leaves nothing behind`() throws {

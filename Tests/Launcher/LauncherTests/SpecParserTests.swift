@@ -10,7 +10,7 @@ import Testing
 @testable import Specs
 
 private let samples = URL(filePath: #filePath).deletingLastPathComponent()
-.deletingLastPathComponent()
+    .deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent().appending(path: "conf")
 
 private func parse(_ text: String) -> (spec: EnsembleSpec?, problems: [SpecProblem]) {
@@ -115,7 +115,7 @@ func `a mistake is shown at its position`(text: String, place: String, word: Str
     #expect(spec.servers.map { spec.clientHost(of: $0) } == ["b", "a", "fd00::2"])
     let members = try spec.membership().members
     #expect(members.map { $0.client?.host.description } == ["b", "0.0.0.0", "fd00::2"])
-    #expect(members.map { ServerPlace($0).host } == ["b", "a", "fd00::2"])
+    #expect(members.map { ProbeAddress($0).host } == ["b", "a", "fd00::2"])
     #expect(parse(spec.yaml).spec?.servers.map(\.clientHost) == ["b", nil, "fd00::2"])
 }
 

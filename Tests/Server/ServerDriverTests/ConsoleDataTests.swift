@@ -257,7 +257,7 @@ struct ConsoleSecretTests {
                 version: .http1_1, method: .GET, uri: "/", headers: ["Authorization": "digest a:b"])
         )
         var answer = MemberAnswer(glance: ServerGlance(id: ServerID(2)), partPort: 8080)
-        let place = ServerPlace(host: "127.0.0.1", port: 2181)
+        let place = ProbeAddress(host: "127.0.0.1", port: 2181)
         #expect(answer.fetch(at: place, for: request, PartSettings()) == nil)
         answer.isPortProven = true
         let fetch = try #require(answer.fetch(at: place, for: request, PartSettings()))

@@ -5,12 +5,12 @@ import SystemCalls
 
 /// The lock that allows one change at a time; the system releases it when its process ends.
 ///
-/// Verbs that start or stop servers hold it for a moment. So no verb starts a server that another
+/// Commands that start or stop servers hold it for a moment. So no command starts a server that another
 /// one stops, or deletes files that a change still needs.
 package struct ChangeLock: ~Copyable, Sendable {
-    /// The verb name of step-by-step changes of members, which hold the lock until they end.
+    /// The command name of step-by-step changes of members, which hold the lock until they end.
     private static let change = "change"
-    /// Seconds to wait for a verb that holds the lock for a moment.
+    /// Seconds to wait for a command that holds the lock for a moment.
     private static let timeoutSeconds = 20.0
     /// Seconds to wait for a change.
     ///
@@ -19,8 +19,8 @@ package struct ChangeLock: ~Copyable, Sendable {
 
     private let descriptor: CInt
 
-    /// Takes the lock of an existing ensemble for the named verb.
-    package init(_ folder: EnsembleFolder, for verb: String = change) throws(LauncherError) {
+    /// Takes the lock of an existing ensemble for the named command.
+    package init(_ folder: EnsembleFolder, for subcommand: String = change) throws(LauncherError) {
         let path = folder.path + "/change.lock"
         let begun = MonotonicClock.seconds()
         while true {
@@ -39,13 +39,13 @@ package struct ChangeLock: ~Copyable, Sendable {
             if Descriptor.tryLock(descriptor),
                 FileStatus(descriptor: descriptor)?.isSameFile(as: FileStatus(path)) == true
             {
-                Descriptor.overwrite(descriptor, with: "\(OwnProcess.id) \(verb)\n")
+                Descriptor.overwrite(descriptor, with: "\(OwnProcess.id) \(subcommand)\n")
                 self.descriptor = descriptor
                 return
             }
             let owner = Owner(descriptor)
             Descriptor.close(descriptor)
-            let isChange = owner.map { $0.verb == ChangeLock.change } ?? false
+            let isChange = owner.map { $0.subcommand == ChangeLock.change } ?? false
             let limit = isChange ? ChangeLock.askingSeconds : ChangeLock.timeoutSeconds
             guard MonotonicClock.seconds() - begun < limit else {
                 throw ChangeLock.refusal(owner, folder, isChange: isChange)
@@ -59,9 +59,9 @@ package struct ChangeLock: ~Copyable, Sendable {
     ) -> LauncherError {
         let name = owner.map { "process \($0.pid)" } ?? "another command"
         guard isChange else {
-            let verb = owner.map { " 'aviary \($0.verb)'" } ?? " a command"
+            let subcommand = owner.map { " 'aviary \($0.subcommand)'" } ?? " a command"
             return LauncherError(
-                "\(name) is busy with\(verb) of \(folder.name). Wait until that is done, or stop it"
+                "\(name) is busy with\(subcommand) of \(folder.name). Wait until that is done, or stop it"
             )
         }
         return LauncherError(
@@ -69,10 +69,10 @@ package struct ChangeLock: ~Copyable, Sendable {
                 + (owner.map { " (it is safe at any moment: kill \($0.pid))" } ?? ""))
     }
 
-    /// The process that holds the lock and its verb, as written in the lock file.
+    /// The process that holds the lock and its command, as written in the lock file.
     private struct Owner {
         var pid: Int32
-        var verb: String
+        var subcommand: String
 
         init?(_ descriptor: CInt) {
             let bytes = (try? Descriptor.read(descriptor, count: 64, at: 0)) ?? []
@@ -80,7 +80,7 @@ package struct ChangeLock: ~Copyable, Sendable {
                 .split { $0 == " " || $0 == "\n" }
             guard let pid = words.first.flatMap({ Int32($0) }) else { return nil }
             self.pid = pid
-            verb = words.count > 1 ? String(words[1]) : ChangeLock.change
+            subcommand = words.count > 1 ? String(words[1]) : ChangeLock.change
         }
     }
 
@@ -94,7 +94,7 @@ package struct ChangeLock: ~Copyable, Sendable {
         Descriptor.close(descriptor)
     }
 
-    /// Whether a change runs, or a verb starts or stops servers.
+    /// Whether a change runs, or a command starts or stops servers.
     static func isHeld(_ folder: EnsembleFolder) -> Bool {
         guard let descriptor = try? Descriptor.open(folder.path + "/change.lock") else {
             return false
@@ -118,11 +118,11 @@ package final class HeldChangeLock: Sendable {
 extension EnsembleFolder {
     /// Runs `body` while no other process changes the ensemble, or starts or stops its servers.
     ///
-    /// Other launchers that need the lock meanwhile name `verb` in their message.
+    /// Other launchers that need the lock meanwhile name `command` in their message.
     package func exclusively<Result>(
-        for verb: String, _ body: () throws -> Result
+        for subcommand: String, _ body: () throws -> Result
     ) throws -> Result {
-        let lock = try ChangeLock(self, for: verb)
+        let lock = try ChangeLock(self, for: subcommand)
         let result = try body()
         lock.isHeldUntilHere()
         return result
@@ -131,7 +131,7 @@ extension EnsembleFolder {
     /// Does the same for an ensemble that may not exist yet; deletes its folder if it still does
     /// not exist afterwards.
     package func exclusivelyBeginning<Result>(
-        for verb: String, _ body: () throws -> Result
+        for subcommand: String, _ body: () throws -> Result
     ) throws -> Result {
         try makeDirectory()
         defer {
@@ -140,7 +140,7 @@ extension EnsembleFolder {
                 try? Files.removeDirectory(path)
             }
         }
-        return try exclusively(for: verb, body)
+        return try exclusively(for: subcommand, body)
     }
 }
 
@@ -150,10 +150,10 @@ extension ManagedEnsemble {
     /// Another process may have changed the ensemble since it was found. So `body` gets it as it is now,
     /// and this value becomes the same.
     package mutating func exclusively<Result>(
-        for verb: String, _ body: (inout ManagedEnsemble) throws -> Result
+        for subcommand: String, _ body: (inout ManagedEnsemble) throws -> Result
     ) throws -> Result {
         let folder = folder
-        return try folder.exclusively(for: verb) {
+        return try folder.exclusively(for: subcommand) {
             _ = refresh()
             return try body(&self)
         }

@@ -1,4 +1,4 @@
-// Edits of the desired state by verbs such as add, remove, scale and roll.
+// Edits of the desired state by commands such as add, remove, scale and roll.
 
 internal import AviaryRecords
 package import Messages
@@ -6,7 +6,7 @@ internal import ServerHosts
 package import Specs
 internal import Storage
 
-/// The desired state of an ensemble, with the edits of a verb.
+/// The desired state of an ensemble, with the edits of a command.
 ///
 /// It begins with the recorded spec, or with the desired spec of an interrupted change.
 package struct DesiredState {

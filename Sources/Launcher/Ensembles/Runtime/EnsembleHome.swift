@@ -16,7 +16,7 @@ package struct EnsembleHome: Sendable {
     /// Uses the given directory, or else `$AVIARY_HOME`, or else the platform's folder for state.
     package init(_ directory: String? = nil) {
         let chosen = directory ?? EnsembleHome.variable("AVIARY_HOME") ?? EnsembleHome.standard
-        // The path must be absolute: servers start in another directory than the one where verbs
+        // The path must be absolute: servers start in another directory than the one where commands
         // are typed.
         path = Files.absolute(chosen)
     }
@@ -33,8 +33,6 @@ package struct EnsembleHome: Sendable {
     private static func variable(_ name: String) -> String? {
         ProcessEnvironment[name].flatMap { $0.isEmpty ? nil : $0 }
     }
-
-    package static var workingDirectory: String { Files.workingDirectory }
 
     /// The names of the existing ensembles, ascending.
     package var names: [String] {

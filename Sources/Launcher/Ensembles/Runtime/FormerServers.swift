@@ -58,7 +58,7 @@ extension EnsembleFolder {
             .max { ($0.count, $0) < ($1.count, $1) }.map { "\(removedPath)/\($0)" }
     }
 
-    /// Moves a former member's files to a place where no verb finds them.
+    /// Moves a former member's files to a place where no command finds them.
     package func putAside(_ id: Int, version: Int64) throws {
         let fileSystem = POSIXFileSystem()
         let own = "\(path)/\(id)"

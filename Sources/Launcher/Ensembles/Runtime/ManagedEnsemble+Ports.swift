@@ -13,7 +13,7 @@ extension ManagedEnsemble {
         _ place: Int, mayMove: Bool, isRestart: Bool = false
     ) throws(LauncherError) -> [(name: String, socket: PortReservation)] {
         let server = spec.servers[place]
-        let use = Sites.site(of: server, in: spec, folder: folder.path).reservesPorts
+        let use = Hosts.host(of: server, in: spec, folder: folder.path).reservesPorts
         if use == .elsewhere { return [] }
         let isLocal = ["localhost", "127.0.0.1"].contains(server.host)
         let standard = server.ports.client
@@ -92,7 +92,7 @@ extension ServerFolder {
         else { return false }
         if clientAddress == "127.0.0.1" { return true }
         // A server that listens at all addresses may answer there itself.
-        let answer = ServerPlace.ask("conf", [ServerPlace(host: "::1", port: port)])[0]
+        let answer = ProbeAddress.ask("conf", [ProbeAddress(host: "::1", port: port)])[0]
         return isDataDirectory(shownIn: answer ?? "") == false
     }
 }

@@ -66,8 +66,8 @@ extension ManagedEnsemble {
 
     /// Deletes what an interrupted restore or recovery has written before it replaced any data.
     private func removeCopies() throws {
-        RemoteSite.connect(servers)
-        let reachable = servers.filter { $0.site.problem == nil }
+        servers.connect()
+        let reachable = servers.filter { $0.host.problem == nil }
         for files in reachable {
             for reason in HistorySwitch.Reason.allCases {
                 try HistorySwitch(reason, of: files).removeStaged()
@@ -87,8 +87,8 @@ extension ManagedEnsemble {
     /// their own start.
     package func completeRestore() throws {
         guard folder.hasOpenRestore else { return }
-        RemoteSite.connect(servers)
-        let reachable = servers.filter { $0.site.problem == nil }
+        servers.connect()
+        let reachable = servers.filter { $0.host.problem == nil }
         let left = restoreSteps(reachable)
         let waiting = try left.waiting
         for files in reachable

@@ -24,11 +24,11 @@ extension ManagedEnsemble {
         _ ids: [Int]? = nil, restarting: Bool = false, while goesOn: (Int) -> Bool = { _ in true }
     ) throws(LauncherError) -> [Int] {
         let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
-        RemoteSite.connect(chosen)
+        chosen.connect()
         for server in chosen { try ServerProcess(server).signal(.probe) }
         for server in chosen where !restarting {
             try? LauncherFile.write("", to: server.stoppedPath, in: server.fileSystem)
-            server.site.keepStopped(server)
+            server.host.keepStopped(server)
         }
         let running = chosen.map(ServerProcess.init).filter { $0.pid != nil }
         for process in running {
@@ -123,24 +123,24 @@ extension ManagedEnsemble {
     package func unreachable(among ids: [Int]? = nil) -> [String] {
         let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
         var lines: [String] = []
-        for problem in chosen.compactMap(\.site.problem) where !lines.contains(problem) {
+        for problem in chosen.compactMap(\.host.problem) where !lines.contains(problem) {
             lines.append(problem)
         }
         return lines
     }
 
-    /// Whether a verb has stopped all servers.
+    /// Whether a command has stopped all servers.
     ///
     /// Dead servers do not count: a change starts them again.
     package var isStopped: Bool {
-        RemoteSite.connect(servers)
-        return servers.allSatisfy { isMeantToBeStopped($0) && ServerProcess($0).pid == nil }
+        servers.connect()
+        return servers.allSatisfy { $0.isStoppedOnPurpose && ServerProcess($0).pid == nil }
     }
 
     /// Removes what stopped servers leave behind, such as containers, but never their data.
     package func dismantle() {
-        for (_, group) in Dictionary(grouping: servers, by: { ObjectIdentifier($0.site) }) {
-            group.first?.site.dismantle(group)
+        for (_, group) in Dictionary(grouping: servers, by: { ObjectIdentifier($0.host) }) {
+            group.first?.host.dismantle(group)
         }
     }
 }

@@ -58,7 +58,7 @@ package struct ManagedEnsemble {
 
     private static func find(_ known: EnsembleSpec, in folder: EnsembleFolder) -> Resumption.Found {
         let servers = ServerFolder.all(of: known, in: folder.path)
-        RemoteSite.connect(servers)
+        servers.connect()
         return Resumption.Found(
             isAnyRunning: servers.contains { ServerProcess($0).pid != nil },
             hasMembers: folder.hasBegun
@@ -85,7 +85,7 @@ package struct ManagedEnsemble {
         }
     }
 
-    /// Whether another verb changes the members or restarts them one by one; that verb takes care
+    /// Whether another command changes the members or restarts them one by one; that command takes care
     /// of them.
     package var isChanging: Bool { ChangeLock.isHeld(folder) }
 
@@ -98,7 +98,7 @@ package struct ManagedEnsemble {
 
     /// Asks the servers for their present state.
     package func status() -> EnsembleStatus {
-        RemoteSite.connect(servers)
+        servers.connect()
         let now = MonotonicClock.seconds()
         var status = EnsembleStatus(
             name: folder.name, servers: ServerStatus.ask(servers), time: now)
@@ -130,7 +130,7 @@ package struct ManagedEnsemble {
         defer {
             for each in sockets.values.joined() { each.socket.close() }
         }
-        RemoteSite.connect(servers)
+        servers.connect()
         try require()
         try settleHistory()
         try settleFormerServers()
@@ -158,7 +158,7 @@ package struct ManagedEnsemble {
                 try server.write(in: server.fileSystem)
                 written.append(server)
             } catch {
-                guard server.site is RemoteSite else { throw error }
+                guard server.host.isRemote else { throw error }
                 failures.append("server \(server.server.id): \(error.path) \(error.message)")
             }
         }
@@ -168,7 +168,7 @@ package struct ManagedEnsemble {
                 try launch(server, sockets[server.server.id] ?? [])
                 started.append(server.server.id)
             } catch {
-                guard server.site is RemoteSite else { throw error }
+                guard server.host.isRemote else { throw error }
                 failures.append(String(describing: error))
             }
         }
@@ -202,7 +202,7 @@ package struct ManagedEnsemble {
         }
         for server in servers {
             let source = server.server.binary ?? spec.image ?? binary
-            if known.insert(source).inserted { try server.site.require(source) }
+            if known.insert(source).inserted { try server.host.require(source) }
         }
     }
 
@@ -212,7 +212,7 @@ package struct ManagedEnsemble {
     package func obstacles() -> [String] {
         var trial = self
         let servers = servers
-        if spec.runtime == .ssh { return RemoteSite.obstacles(of: servers) }
+        if spec.runtime == .ssh { return servers.hostObstacles }
         var found: [String] = []
         func note(_ text: String) { if !found.contains(text) { found.append(text) } }
         if spec.runtime == .docker, spec.image == nil {
@@ -221,7 +221,7 @@ package struct ManagedEnsemble {
         let isNew = ((try? folder.load()) ?? nil) == nil
         for (place, server) in servers.enumerated() {
             guard ServerProcess(server).pid == nil else { continue }
-            if let problem = server.site.problem {
+            if let problem = server.host.problem {
                 note(problem)
                 continue
             }
@@ -254,7 +254,7 @@ package struct ManagedEnsemble {
         // history.
         guard !folder.isGone else { throw folder.removal }
         let server = servers[place]
-        guard try server.site.look(server) == nil else { return false }
+        guard try server.host.look(server) == nil else { return false }
         try settleHistory()
         let sockets = try reserve(place, mayMove: false, isRestart: server.state == .member)
         defer { for each in sockets { each.socket.close() } }
@@ -289,11 +289,11 @@ package struct ManagedEnsemble {
         _ server: ServerFolder, _ sockets: [(name: String, socket: PortReservation)]
     ) throws {
         try? server.fileSystem.remove(server.stoppedPath)
-        // Write the stamp before the start: a verb that looks in between sees no process, and
+        // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)
         try? server.markLog()
-        try server.site.start(server, server.server.binary ?? spec.image ?? binary, sockets)
+        try server.host.start(server, server.server.binary ?? spec.image ?? binary, sockets)
     }
 
     /// Observes the servers repeatedly, at first often, until the condition is true.
@@ -319,10 +319,6 @@ package struct ManagedEnsemble {
         }
     }
 
-    /// Whether an operator stopped the server on purpose, so that it must stay stopped.
-    package func isMeantToBeStopped(_ server: ServerFolder) -> Bool {
-        server.isStoppedOnPurpose
-    }
 }
 
 extension ServerFolder {

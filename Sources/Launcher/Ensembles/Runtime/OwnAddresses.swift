@@ -19,17 +19,18 @@ struct OwnAddresses {
     }
 
     init(_ folders: [ServerFolder]) {
-        RemoteSite.connect(folders)
+        folders.connect()
         servers = folders.map { files in
             AskedServer(
-                place: ServerPlace(host: files.clientHost, port: files.server.ports.client),
+                place: ProbeAddress(host: files.clientHost, port: files.server.ports.client),
                 files: files, pid: ServerProcess(files).pid)
         }
     }
 
     /// Whether one of the ensemble's own servers listens at this address.
     func isOwn(_ address: ServerAddress) -> Bool {
-        let answer = ServerPlace.ask("conf", [ServerPlace(host: address.host, port: address.port)])
+        let answer = ProbeAddress.ask(
+            "conf", [ProbeAddress(host: address.host, port: address.port)])
         return isOwn(answer[0], at: address)
     }
 
@@ -41,19 +42,19 @@ struct OwnAddresses {
     ///
     /// An address where nothing answers stays in the list: its server may start later.
     func withoutForeign(_ addresses: [ServerAddress]) -> [ServerAddress] {
-        let places = addresses.map { ServerPlace(host: $0.host, port: $0.port) }
-        return zip(addresses, ServerPlace.ask("conf", places)).filter { address, answer in
+        let places = addresses.map { ProbeAddress(host: $0.host, port: $0.port) }
+        return zip(addresses, ProbeAddress.ask("conf", places)).filter { address, answer in
             answer == nil || isOwn(answer, at: address)
         }.map(\.0)
     }
 
     /// The addresses where servers of the ensemble run, and no other program answers.
-    var running: [ServerPlace] {
+    var running: [ProbeAddress] {
         let running = servers.filter(\.mayAnswer)
         let asked = running.indices.filter { !running[$0].isPaused }
         let places = asked.map { running[$0].place }
         var answers = [String?](repeating: nil, count: running.count)
-        for (index, answer) in zip(asked, ServerPlace.ask("conf", places)) {
+        for (index, answer) in zip(asked, ProbeAddress.ask("conf", places)) {
             answers[index] = answer
         }
         return zip(running, answers).filter { $0.isOwn($1) }.map(\.0.place)
@@ -63,7 +64,7 @@ struct OwnAddresses {
 extension EnsembleFolder {
     /// Returns the client addresses of the running servers as `host:port`.
     package func runningAddresses() throws -> [String] {
-        try runningPlaces().map { ServerPlace(host: $0.host, port: $0.port).text }
+        try runningPlaces().map { ProbeAddress(host: $0.host, port: $0.port).text }
     }
 
     /// Returns the client addresses of the running servers; none if all servers are stopped.
@@ -73,7 +74,7 @@ extension EnsembleFolder {
         guard let spec = try load() else { throw removal }
         let servers = ServerFolder.all(of: spec, in: path)
         let running = OwnAddresses(servers).running
-        if running.isEmpty, let problem = servers.compactMap(\.site.problem).first {
+        if running.isEmpty, let problem = servers.compactMap(\.host.problem).first {
             throw LauncherError(.unreachable, problem)
         }
         return running.map { ($0.host, $0.port) }
@@ -87,7 +88,7 @@ extension AskedServer {
     fileprivate func isAt(_ address: ServerAddress) -> Bool {
         guard place.port == address.port else { return false }
         if place.host == address.host { return true }
-        guard let files, !(files.site is RemoteSite) else { return false }
+        guard let files, !files.host.isRemote else { return false }
         let own = files.spec.clientAddress(of: files.server)
         guard let own, !HostName.isWildcard(own) else { return true }
         let names = FourLetterClient.names(of: own) ?? []

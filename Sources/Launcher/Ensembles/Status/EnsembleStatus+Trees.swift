@@ -17,8 +17,8 @@ extension EnsembleStatus {
         if trees.count > 1,
             trees.contains(where: { own in trees.contains { own.agrees(with: $0) == nil } })
         {
-            let places = members.map { ServerPlace(host: $0.address.host, port: $0.address.port) }
-            for (place, answer) in ServerPlace.ask("hash", places).enumerated() {
+            let places = members.map { ProbeAddress(host: $0.address.host, port: $0.address.port) }
+            for (place, answer) in ProbeAddress.ask("hash", places).enumerated() {
                 trees[place].add(TreeDigests(answer))
             }
         }

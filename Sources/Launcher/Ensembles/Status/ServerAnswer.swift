@@ -1,5 +1,5 @@
 // Asks servers at their client addresses. Two ensembles on one machine can use the same ports, so
-// an answer counts only if it is known to come from the right server. Every verb asks here.
+// an answer counts only if it is known to come from the right server. Every command asks here.
 
 package import AviaryRecords
 internal import Configuration
@@ -11,7 +11,7 @@ internal import Storage
 /// A server that is asked for its state.
 package struct AskedServer {
     /// The address for clients.
-    var place: ServerPlace
+    var place: ProbeAddress
     /// The server's files; nil if another launcher has started it: then only its address is known.
     var files: ServerFolder?
     /// The id of its process, if it runs.
@@ -21,7 +21,7 @@ package struct AskedServer {
 
     /// Creates a server with what is known about it.
     package init(
-        place: ServerPlace, files: ServerFolder? = nil, pid: Int32? = nil, member: Member? = nil
+        place: ProbeAddress, files: ServerFolder? = nil, pid: Int32? = nil, member: Member? = nil
     ) {
         self.place = place
         self.files = files
@@ -33,21 +33,21 @@ package struct AskedServer {
     ///
     /// A server that does not run is not asked. If its host cannot be reached, the launcher does not
     /// know whether the server runs, so it asks.
-    var mayAnswer: Bool { files == nil || pid != nil || files?.site.problem != nil }
+    var mayAnswer: Bool { files == nil || pid != nil || files?.host.problem != nil }
 
     /// Whether a signal has paused its process.
     ///
     /// Then it cannot answer, and a caller that asked it would wait for nothing.
     var isPaused: Bool {
         guard let pid, let files else { return false }
-        return files.site.usage(of: files, pid)?.isPaused ?? false
+        return files.host.usage(of: files, pid)?.isPaused ?? false
     }
 
     /// The address of the AdminServer; nil if this machine cannot ask it, because it is in a
     /// container.
-    var adminPlace: ServerPlace? {
-        guard pid != nil, let files, files.site.clientHost == nil else { return nil }
-        return files.server.ports.admin.map { ServerPlace(host: place.host, port: $0) }
+    var adminPlace: ProbeAddress? {
+        guard pid != nil, let files, files.host.clientHost == nil else { return nil }
+        return files.server.ports.admin.map { ProbeAddress(host: place.host, port: $0) }
     }
 
     /// Whether this answer to `conf` comes from the server itself.
@@ -81,7 +81,7 @@ package struct ServerAnswer {
         let asked = servers.indices.filter { servers[$0].mayAnswer && !servers[$0].isPaused }
         // Ask `srvr` first and alone: then the number of connections includes only one of the
         // launcher's.
-        let summaries = ServerPlace.ask("srvr", asked.map { servers[$0].place })
+        let summaries = ProbeAddress.ask("srvr", asked.map { servers[$0].place })
         let answered = zip(asked, summaries).filter { !($1 ?? "").isEmpty }
         let places = answered.map { servers[$0.0].place }
         let more = FourLetterClient.ask(

@@ -103,7 +103,7 @@ package struct ServerStatus: Sendable {
         var all = folders.map { ServerStatus($0, isElsewhere: isElsewhere) }
         let answers = ServerAnswer.ask(
             folders.indices.map { index in
-                let place = ServerPlace(
+                let place = ProbeAddress(
                     host: folders[index].clientHost, port: folders[index].server.ports.client)
                 return isElsewhere
                     ? AskedServer(place: place)
@@ -128,8 +128,8 @@ package struct ServerStatus: Sendable {
         clientAddress = "\(HostName.bracketed(folder.clientHost)):\(server.ports.client)"
         address = (folder.clientHost, server.ports.client)
         pid = isElsewhere ? nil : ServerProcess(folder).pid
-        problem = folder.site.problem
-        usage = pid.flatMap { folder.site.usage(of: folder, $0) }
+        problem = folder.host.problem
+        usage = pid.flatMap { folder.host.usage(of: folder, $0) }
         isStoppedOnPurpose = (try? folder.fileSystem.exists(folder.stoppedPath)) ?? false
         isJoining = (try? folder.fileSystem.exists(folder.joiningPath)) ?? false
     }

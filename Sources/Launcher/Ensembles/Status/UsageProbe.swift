@@ -11,7 +11,7 @@ internal import Specs
 struct UsageProbe {
     private struct Asked {
         let folder: ServerFolder
-        var place: ServerPlace?
+        var place: ProbeAddress?
         /// The reason why the server does not answer; nil if it does.
         var problem: String?
     }
@@ -24,11 +24,11 @@ struct UsageProbe {
     init(_ folders: [ServerFolder], authentication: String?, isElsewhere: Bool) {
         self.authentication = authentication
         self.isElsewhere = isElsewhere
-        if !isElsewhere { RemoteSite.connect(folders) }
+        if !isElsewhere { folders.connect() }
         let told = isElsewhere ? UsageProbe.adminPorts(of: folders) : folders.map { _ in nil }
         servers = zip(folders, told).map { folder, told in
             let place = (told ?? folder.server.ports.admin).map {
-                ServerPlace(host: folder.clientHost, port: $0)
+                ProbeAddress(host: folder.clientHost, port: $0)
             }
             return Asked(
                 folder: folder, place: place,
@@ -44,9 +44,9 @@ struct UsageProbe {
     ///
     /// A spec for servers that another tool has started seldom names them.
     private static func adminPorts(of folders: [ServerFolder]) -> [Int?] {
-        ServerPlace.ask(
+        ProbeAddress.ask(
             "mntr",
-            folders.map { ServerPlace(host: $0.clientHost, port: $0.server.ports.client) }
+            folders.map { ProbeAddress(host: $0.clientHost, port: $0.server.ports.client) }
         ).map { ServerFigures($0).count("zk_admin_port") }
     }
 
@@ -65,7 +65,7 @@ struct UsageProbe {
             return "it has no admin port (admin.enableServer=false)"
         }
         guard !isElsewhere else { return nil }
-        return folder.site.problem ?? (ServerProcess(folder).pid == nil ? "it does not run" : nil)
+        return folder.host.problem ?? (ServerProcess(folder).pid == nil ? "it does not run" : nil)
     }
 
     /// Whether an answer to the command `configuration` comes from this server.

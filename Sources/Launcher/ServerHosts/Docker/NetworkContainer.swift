@@ -5,7 +5,7 @@ package import Messages
 internal import ServerProbes
 import Specs
 
-/// A container in the network of an ensemble, in which a verb runs a part of its work.
+/// A container in the network of an ensemble, in which a command runs a part of its work.
 ///
 /// It sees the named files at the paths that they have here, and belongs to the user of this program.
 package struct NetworkContainer: Equatable, Sendable {
@@ -29,7 +29,7 @@ package struct NetworkContainer: Equatable, Sendable {
     /// The container ends when its program does, and nothing of it stays.
     package func start(_ arguments: [String]) throws(LauncherError) -> ContainedProgram {
         // The servers can start later.
-        try ContainerSite.makeNetwork(network, of: ensemblePath)
+        try DockerHost.makeNetwork(network, of: ensemblePath)
         let words = words(arguments, ContainerEngine.current.userOptions)
         guard let program = ContainedProgram(words) else {
             throw LauncherError("docker cannot be started. 'docker info' shows whether it works")
@@ -48,8 +48,8 @@ package struct NetworkContainer: Equatable, Sendable {
             "--log-driver", "none",
         ]
         words += userOptions
-        for path in files { words += ["--mount", ContainerSite.mount(path)] }
-        if let folder { words += ["--mount", ContainerSite.mount(folder, isReadOnly: false)] }
+        for path in files { words += ["--mount", DockerHost.mount(path)] }
+        if let folder { words += ["--mount", DockerHost.mount(folder, isReadOnly: false)] }
         return words + ["--entrypoint", "aviary", image] + arguments
     }
 

@@ -83,6 +83,4 @@ package enum MachineProbe {
         (FileStatus(path, followingLink: false)?.mode ?? 0) & 0o077 != 0
     }
 
-    package static var time: Double { WallClock.seconds() }
-    package static var openFilesMax: Int { OwnProcess.openFilesMax }
 }

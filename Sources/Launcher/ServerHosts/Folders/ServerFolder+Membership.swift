@@ -34,9 +34,9 @@ extension ServerFolder {
         if try fileSystem.exists(joiningPath) { try fileSystem.remove(joiningPath) }
     }
 
-    /// Moves a former member's files on another host to a place where no verb finds them.
+    /// Moves a former member's files on another host to a place where no command finds them.
     package func putAside(version: Int64) throws {
-        guard site is RemoteSite, try fileSystem.exists(path) else { return }
+        guard host.isRemote, try fileSystem.exists(path) else { return }
         let version = String(UInt64(bitPattern: version), radix: 16)
         try fileSystem.makeDirectory(ensemblePath + "/removed")
         try fileSystem.rename(path, to: "\(ensemblePath)/removed/\(server.id)-\(version)")

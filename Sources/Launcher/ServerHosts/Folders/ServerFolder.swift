@@ -13,7 +13,7 @@ package struct ServerFolder: Sendable {
     package let server: ServerSpec
     package let spec: EnsembleSpec
     /// The place where the server runs.
-    package let site: any ServerSite
+    package let host: any ServerHost
     /// Settings that the launcher gives every server of its own ensembles.
     ///
     /// Empty for files of servers that the user starts, because aviary does not change those.
@@ -26,15 +26,15 @@ package struct ServerFolder: Sendable {
     ) {
         self.init(
             server, of: spec, in: folder, given: given,
-            at: Sites.site(of: server, in: spec, folder: folder))
+            at: Hosts.host(of: server, in: spec, folder: folder))
     }
 
     private init(
         _ server: ServerSpec, of spec: EnsembleSpec, in folder: String, given: [ConfigEntry],
-        at site: any ServerSite
+        at host: any ServerHost
     ) {
-        self.site = site
-        self.path = "\(site.home(folder))/\(server.id)"
+        self.host = host
+        self.path = "\(host.home(folder))/\(server.id)"
         self.server = server
         self.spec = spec
         self.given = given
@@ -44,14 +44,14 @@ package struct ServerFolder: Sendable {
     package static func generated(
         _ server: ServerSpec, of spec: EnsembleSpec, in folder: String
     ) -> ServerFolder {
-        ServerFolder(server, of: spec, in: folder, given: [], at: LocalSite.shared)
+        ServerFolder(server, of: spec, in: folder, given: [], at: ProcessHost.shared)
     }
 
     /// Whether the files belong to an ensemble that aviary itself starts.
     private var hasOwner: Bool { !given.isEmpty }
 
     /// The file system that contains the files.
-    package var fileSystem: any FileSystem { site.fileSystem }
+    package var fileSystem: any FileSystem { host.fileSystem }
     /// The host at which clients on this machine reach the server.
     package var clientHost: String { spec.clientHost(of: server, listeningAt: clientAddress) }
 

@@ -45,7 +45,7 @@ package struct MergedLog {
     }
 
     init(_ servers: [ServerFolder], isColoured: Bool, fromStart: Bool, chunkSize: Int) {
-        RemoteSite.connect(servers)
+        servers.connect()
         self.chunkSize = chunkSize
         self.servers = servers
         self.isColoured = isColoured

@@ -49,7 +49,7 @@ extension ServerFolder {
     /// Whether a signal has paused the process; then the server does not answer, and its state is
     /// unknown.
     package var isPaused: Bool {
-        ServerProcess(self).pid.flatMap { site.usage(of: self, $0) }?.isPaused ?? false
+        ServerProcess(self).pid.flatMap { host.usage(of: self, $0) }?.isPaused ?? false
     }
 
     /// How the server's last process has ended; nil if this process did not start it.

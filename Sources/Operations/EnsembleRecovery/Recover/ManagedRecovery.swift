@@ -51,7 +51,7 @@ struct ManagedRecovery {
 
     /// Does the same, but passes on that an interrupted recovery was in vain.
     private func examine() throws -> Finding {
-        RemoteSite.connect(found.servers)
+        found.servers.connect()
         do { try found.completeRestore() } catch {
             // The disks that are left still show the best history.
             output.note("an interrupted restore cannot be completed: \(error)")
@@ -61,7 +61,7 @@ struct ManagedRecovery {
         let identities = [folder.identity, folder.nextIdentity].compactMap { $0 }
         for files in found.servers {
             let id = ServerID(Int64(files.server.id))
-            if let problem = files.site.problem {
+            if let problem = files.host.problem {
                 disks.miss(id, because: problem)
                 continue
             }
@@ -132,14 +132,14 @@ struct ManagedRecovery {
     }
 
     /// The servers on hosts that cannot be reached.
-    private var hidden: [ServerFolder] { found.servers.filter { $0.site.problem != nil } }
+    private var hidden: [ServerFolder] { found.servers.filter { $0.host.problem != nil } }
 
     /// The servers on hosts that cannot be reached by ssh, but whose client ports answer.
     private var answering: Set<ServerID> {
         let hidden = hidden
-        let answers = ServerPlace.ask(
+        let answers = ProbeAddress.ask(
             "srvr",
-            hidden.map { ServerPlace(host: $0.clientHost, port: $0.server.ports.client) })
+            hidden.map { ProbeAddress(host: $0.clientHost, port: $0.server.ports.client) })
         let alive = zip(hidden, answers).filter { !($1 ?? "").isEmpty }
         return Set(alive.map { ServerID(Int64($0.0.server.id)) })
     }
@@ -204,7 +204,7 @@ struct ManagedRecovery {
     private func undo(on replaced: [ServerID]) throws -> LauncherError {
         for files in found.servers {
             let id = ServerID(Int64(files.server.id))
-            guard files.site.problem == nil else {
+            guard files.host.problem == nil else {
                 output.note(
                     "the host of server \(id) does not answer. If the server does not start when the "
                         ++ "host is back: \(run: .replace, id)")
@@ -305,7 +305,7 @@ struct ManagedRecovery {
     /// Returns the spec with new servers in the places of the lost ones, at the same ports.
     private func nextSpec() throws -> (spec: EnsembleSpec, notes: [String]) {
         let lost = found.spec.servers.filter(isLost)
-        let replaceable = lost.filter { site(of: $0).problem == nil }
+        let replaceable = lost.filter { host(of: $0).problem == nil }
         var desired = try DesiredState(folder)
         let known = Set(desired.spec.servers.map(\.id))
         let notes = try desired.replace(replaceable.map(\.id))
@@ -338,7 +338,7 @@ struct ManagedRecovery {
             // On this machine, a folder with this name keeps the id in memory.
             try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
         }
-        if files.site.problem == nil { try files.putAside(version: last.rawValue) }
+        if files.host.problem == nil { try files.putAside(version: last.rawValue) }
         try folder.putAside(server.id, version: last.rawValue)
     }
 
@@ -346,8 +346,8 @@ struct ManagedRecovery {
         request.lost.contains(ServerID(Int64(server.id)))
     }
 
-    private func site(of server: ServerSpec) -> any ServerSite {
-        ServerFolder(server, of: found.spec, in: folder.path).site
+    private func host(of server: ServerSpec) -> any ServerHost {
+        ServerFolder(server, of: found.spec, in: folder.path).host
     }
 }
 

@@ -96,22 +96,22 @@ struct NamedServers {
     /// same.
     func ask() -> (isServing: Bool, answering: Set<ServerID>) {
         let members = members?.members ?? []
-        var own = ports.map { ServerPlace(host: "localhost", port: $0) }
-        var others: [(id: ServerID, place: ServerPlace)] = []
+        var own = ports.map { ProbeAddress(host: "localhost", port: $0) }
+        var others: [(id: ServerID, place: ProbeAddress)] = []
         for member in members {
             guard !disks.remains.contains(where: { $0.server == member.id }) else {
-                if member.client != nil { own.append(ServerPlace(member)) }
+                if member.client != nil { own.append(ProbeAddress(member)) }
                 continue
             }
             let isAlone = members.count { $0.quorum.host == member.quorum.host } == 1
             if member.client != nil {
-                others.append((member.id, ServerPlace(member)))
+                others.append((member.id, ProbeAddress(member)))
             } else if let port = ports.first, isAlone {
                 let host = member.quorum.host.description
-                others.append((member.id, ServerPlace(host: host, port: port)))
+                others.append((member.id, ProbeAddress(host: host, port: port)))
             }
         }
-        let answers = ServerPlace.ask("srvr", own + others.map(\.place))
+        let answers = ProbeAddress.ask("srvr", own + others.map(\.place))
         let modes = answers.map { ServerSummary($0).mode }
         let alive = zip(others, answers.dropFirst(own.count)).filter { !($1 ?? "").isEmpty }
         return (

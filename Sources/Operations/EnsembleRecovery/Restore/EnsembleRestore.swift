@@ -145,7 +145,7 @@ package struct EnsembleRestore {
         let isForeign = source.isForeign(to: found.folder)
         var later = LaterWrites()
         // The zxids of two ensembles have nothing to do with each other.
-        for files in found.servers where !isForeign && files.site.problem == nil {
+        for files in found.servers where !isForeign && files.host.problem == nil {
             // Damage is no reason to hide what can be read.
             try? later.read(files.dataPlace(output), after: source.restoration.end)
         }

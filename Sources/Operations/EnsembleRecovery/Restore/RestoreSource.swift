@@ -63,7 +63,7 @@ package struct RestoreSource {
                 problems.append("\n  \(name): \(LauncherError(describing: error))")
             }
         }
-        for files in found.servers where files.site.problem == nil {
+        for files in found.servers where files.host.problem == nil {
             let name = "server \(files.server.id)"
             attempt(name) {
                 let place = try files.dataPlace(output)
@@ -158,7 +158,7 @@ extension ManagedEnsemble {
     /// Whether a server has znodes of clients, or files that cannot be read and may have some.
     func mayHaveZnodes(_ output: RecoveryOutput) -> Bool {
         servers.contains { files in
-            guard files.site.problem == nil, let place = try? files.dataPlace(output) else {
+            guard files.host.problem == nil, let place = try? files.dataPlace(output) else {
                 return true
             }
             if place.logs.isEmpty, place.snapshots.isEmpty { return false }

@@ -23,7 +23,7 @@ struct ContainerTakeover {
     private var aside: String { name + ContainerTakeover.mark }
 
     /// Returns the container at a client address; nil if there is none.
-    static func find(_ place: ServerPlace) throws(LauncherError) -> ContainerTakeover? {
+    static func find(_ place: ProbeAddress) throws(LauncherError) -> ContainerTakeover? {
         guard let engine = EngineConnection() else { return nil }
         let addresses = FourLetterClient.names(of: place.host) ?? []
         let running = try engine.ask("GET", "/containers/json").elements
@@ -148,7 +148,7 @@ struct ContainerTakeover {
     /// Completes or reverts what a killed takeover has left.
     ///
     /// The old container starts again if no other one serves in its place.
-    func settle(at place: ServerPlace) throws(LauncherError) {
+    func settle(at place: ProbeAddress) throws(LauncherError) {
         guard (try? engine.ask("GET", "/containers/\(aside)/json")) != nil else { return }
         let new = try? engine.ask("GET", "/containers/\(name)/json")
         if new?["State"]?["Running"] == .bool(true), (try? awaitAnswer(place)) != nil {
@@ -217,7 +217,7 @@ struct ContainerTakeover {
     ///
     /// If that fails, or the new server does not answer at `place`, the old container runs again.
     func replace(
-        by product: ServerProduct, image: String, at place: ServerPlace
+        by product: ServerProduct, image: String, at place: ProbeAddress
     ) throws(LauncherError) {
         let old = try engine.ask("GET", "/containers/\(name)/json")
         let target = try target(old, product, image)
@@ -258,9 +258,9 @@ struct ContainerTakeover {
     }
 
     /// Waits until the new server answers; throws if it ends before.
-    private func awaitAnswer(_ place: ServerPlace) throws(LauncherError) {
+    private func awaitAnswer(_ place: ProbeAddress) throws(LauncherError) {
         for _ in Attempts(seconds: 30, pause: 50) {
-            if ServerPlace.ask("ruok", [place])[0] != nil { return }
+            if ProbeAddress.ask("ruok", [place])[0] != nil { return }
             let shown = try engine.ask("GET", "/containers/\(name)/json")
             let hasEnded = shown["State"]?["Running"] == .bool(false)
             guard !hasEnded, shown["RestartCount"]?.integer ?? 0 == 0 else {

@@ -31,11 +31,11 @@ struct ReplaceableServer {
     /// Its process; nil if it does not run.
     let pid: Int32?
     let way: Way
-    let place: ServerPlace
+    let place: ProbeAddress
 
     /// Finds the server at this client address; throws if there is none, or if aviary cannot
     /// replace it.
-    init(at place: ServerPlace) throws(LauncherError) {
+    init(at place: ProbeAddress) throws(LauncherError) {
         self.place = place
         let port = place.port
         let servers = LocalServer.all(atClientPort: port)
@@ -79,8 +79,8 @@ struct ReplaceableServer {
     }
 
     /// Whether a process that was not found answers here.
-    static func answers(_ place: ServerPlace) -> Bool {
-        ServerPlace.ask("ruok", [place])[0] != nil
+    static func answers(_ place: ProbeAddress) -> Bool {
+        ProbeAddress.ask("ruok", [place])[0] != nil
     }
 
     private func checkRights() throws(LauncherError) {

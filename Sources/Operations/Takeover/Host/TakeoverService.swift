@@ -19,7 +19,7 @@ package enum TakeoverService {
         let product: ServerProduct = words[3] == "apache" ? .apache : .aviary
         let lock = try TakeoverLock(port: port, isCreating: !looks.contains(words[0]))
         return try withExtendedLifetime(lock) {
-            let server = try ReplaceableServer(at: ServerPlace(host: words[1], port: port))
+            let server = try ReplaceableServer(at: ProbeAddress(host: words[1], port: port))
             switch words[0] {
             case "takeover": try server.replace(by: product, image: words[4])
             case "takeover-settle": try server.settle(product)

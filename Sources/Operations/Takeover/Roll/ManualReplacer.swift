@@ -38,14 +38,14 @@ struct ManualReplacer: ServerRestarter {
             """ as Message)
     }
 
-    private func settings(at place: ServerPlace) -> RunningSettings? {
+    private func settings(at place: ProbeAddress) -> RunningSettings? {
         guard product == .aviary else { return nil }
         return LocalServer.find(atClientPort: place.port, of: place.host)
             .flatMap { RunningSettings(of: $0) }
     }
 }
 
-extension ServerPlace {
+extension ProbeAddress {
     /// Whether a server of either product answers here.
-    var hasServer: Bool { ServerPlace.summaries([self])[0].product != nil }
+    var hasServer: Bool { ProbeAddress.summaries([self])[0].product != nil }
 }

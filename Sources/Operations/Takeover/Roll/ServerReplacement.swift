@@ -20,7 +20,7 @@ struct ServerReplacement: Equatable {
     var lines: [String] = []
 
     /// Looks for the server on this machine; for others, the commands are those of a usual host.
-    init(of place: ServerPlace, by product: ServerProduct) {
+    init(of place: ProbeAddress, by product: ServerProduct) {
         guard let server = LocalServer.find(atClientPort: place.port, of: place.host) else {
             self.init(at: place.port, by: product)
             return

@@ -98,12 +98,14 @@ final class TakeoverHosts: ServerRestarter {
         }
     }
 
-    private func servers(of roll: ExternalRoll) throws -> [(Member, ServerPlace)] {
-        try roll.spec.membership().members.map { ($0, roll.doors[$0.id.number] ?? ServerPlace($0)) }
+    private func servers(of roll: ExternalRoll) throws -> [(Member, ProbeAddress)] {
+        try roll.spec.membership().members.map {
+            ($0, roll.doors[$0.id.number] ?? ProbeAddress($0))
+        }
     }
 
     private func failure(
-        of member: Member, at place: ServerPlace, _ error: LauncherError, _ roll: ExternalRoll
+        of member: Member, at place: ProbeAddress, _ error: LauncherError, _ roll: ExternalRoll
     ) -> LauncherError {
         LauncherError(
             """
@@ -114,7 +116,7 @@ final class TakeoverHosts: ServerRestarter {
 
     @discardableResult
     private func ask(
-        _ command: String, _ place: ServerPlace, _ host: String, seconds: Double
+        _ command: String, _ place: ProbeAddress, _ host: String, seconds: Double
     ) throws(LauncherError) -> HostMessage {
         let words = [command, place.host, String(place.port), "\(product)", options.image]
         let service = try service(of: host)

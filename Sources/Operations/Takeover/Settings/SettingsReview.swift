@@ -18,7 +18,7 @@ struct SettingsReview {
     /// The servers that only their AdminServers tell about.
     private var shown: [Int] = []
     /// The servers that nothing tells about, with the address of the AdminServer that was asked.
-    private var silent: [(id: Int, place: ServerPlace)] = []
+    private var silent: [(id: Int, place: ProbeAddress)] = []
 
     /// The port of an AdminServer that no setting names.
     private static let usualPort = 8080
@@ -26,17 +26,17 @@ struct SettingsReview {
     /// Asks about all servers of a spec that are not Aviary's yet.
     ///
     /// `doors` are other addresses of the servers, by id.
-    init(_ spec: EnsembleSpec, doors: [Int: ServerPlace]) {
+    init(_ spec: EnsembleSpec, doors: [Int: ProbeAddress]) {
         let servers = spec.servers.map { server in
-            (server, doors[server.id] ?? ServerPlace(host: server.host, port: server.ports.client))
+            (server, doors[server.id] ?? ProbeAddress(host: server.host, port: server.ports.client))
         }
-        let summaries = ServerPlace.summaries(servers.map(\.1))
-        var others: [(id: Int, client: Int, place: ServerPlace)] = []
+        let summaries = ProbeAddress.summaries(servers.map(\.1))
+        var others: [(id: Int, client: Int, place: ProbeAddress)] = []
         for ((server, place), summary) in zip(servers, summaries) where summary.product != .aviary {
             let local = LocalServer.find(atClientPort: place.port, of: place.host)
             guard let local, let flags = local.javaFlags else {
                 let port = server.ports.admin ?? SettingsReview.usualPort
-                others.append((server.id, place.port, ServerPlace(host: place.host, port: port)))
+                others.append((server.id, place.port, ProbeAddress(host: place.host, port: port)))
                 continue
             }
             let found = local.inItsFolder {
@@ -48,7 +48,7 @@ struct SettingsReview {
     }
 
     /// Asks AdminServers.
-    private mutating func ask(_ others: [(id: Int, client: Int, place: ServerPlace)]) {
+    private mutating func ask(_ others: [(id: Int, client: Int, place: ProbeAddress)]) {
         let places = others.map(\.place)
         let figures = AdminAnswer.ask("configuration", places)
         let properties = AdminAnswer.ask("system_properties", places)

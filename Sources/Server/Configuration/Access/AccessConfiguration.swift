@@ -37,7 +37,6 @@ package struct AccessConfiguration: Equatable, Sendable {
     /// accepts every name.
     package var ensembleNames: [String] = []
 
-    /// Creates the default settings.
     package init() {}
 
     /// The schemes that count for required authentication: a client is served only after it has a

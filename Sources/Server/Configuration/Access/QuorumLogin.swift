@@ -17,7 +17,6 @@ package struct QuorumLogin: Equatable, Sendable {
     /// The section of the login file with the users that may dial this server.
     package var serverSection = "QuorumServer"
 
-    /// Creates the default settings.
     package init() {}
 
     /// Returns the first contradiction between the settings; nil if there is none.

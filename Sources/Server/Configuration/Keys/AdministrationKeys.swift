@@ -31,7 +31,6 @@ package struct AdminConfiguration: Equatable, Sendable {
     /// Whether clients must show a certificate (`admin.needClientAuth`).
     package var needsClientCertificate = false
 
-    /// Creates the default settings.
     package init() {}
 }
 
@@ -64,7 +63,6 @@ package struct MetricsConfiguration: Equatable, Sendable {
     /// Whether a port accepts plain connections.
     package var hasPlainPort: Bool { isEnabled && (securePort == nil || namedPort != nil) }
 
-    /// Creates the default settings.
     package init() {}
 }
 

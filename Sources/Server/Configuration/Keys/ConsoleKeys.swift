@@ -22,7 +22,6 @@ package struct ConsoleConfiguration: Equatable, Sendable {
     /// Whether the page can change znodes (`aviary.console.changes`).
     package var allowsChanges = false
 
-    /// Creates the default settings.
     package init() {}
 }
 

@@ -52,7 +52,6 @@ package struct TLSSettings: Equatable, Sendable {
     /// `sslQuorumReloadCertFiles`).
     package var reloads = true
 
-    /// Creates the default settings.
     package init() {}
 }
 

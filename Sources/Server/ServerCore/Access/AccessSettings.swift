@@ -28,7 +28,6 @@ package struct AccessSettings: Sendable {
     /// accepts every name.
     package var ensembleNames: [String] = []
 
-    /// Creates the default settings.
     package init() {}
 
     /// Creates the settings from zoo.cfg and the users in its login file.

@@ -38,7 +38,6 @@ package struct Usage: Equatable, Sendable {
     /// Notifications and sessions.
     private var others: SIMD2<Double>
 
-    /// Creates an amount of 0.
     package init() { self.init([0, 0], [0, 0], [0, 0]) }
 
     private init(_ input: SIMD2<Double>, _ output: SIMD2<Double>, _ others: SIMD2<Double>) {

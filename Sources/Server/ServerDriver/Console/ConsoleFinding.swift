@@ -40,7 +40,7 @@ package struct ConsoleFinding: Equatable, Sendable {
 /// A server of the ensemble, as the console shows it.
 struct ShownServer: Sendable {
     var isVoter = true
-    var place: ServerPlace
+    var place: ProbeAddress
     var glance: ServerGlance
     /// How many transactions are missing; nil without a leader to compare with.
     var lag: Int?

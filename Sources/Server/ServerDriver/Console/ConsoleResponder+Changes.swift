@@ -92,7 +92,7 @@ extension ConsoleResponder {
 
 extension ConsoleResponder {
     /// Returns the client port of this server without TLS; a change of the configuration can move it.
-    private func clientPlace(_ own: Member?) -> ServerPlace? {
+    private func clientPlace(_ own: Member?) -> ProbeAddress? {
         guard var place = settings.clientPlace, let client = own?.client else {
             return settings.clientPlace
         }

@@ -66,7 +66,7 @@ extension ConsoleResponder {
     ) async throws(ConsoleRefusal) -> [ServerID: MemberAnswer] {
         let places = places(of: membership, own)
         let others = membership.members.filter { $0.id != own }.map { member in
-            (member: member, place: places[member.id] ?? ServerPlace(member))
+            (member: member, place: places[member.id] ?? ProbeAddress(member))
         }
         guard !others.isEmpty else { return [:] }
         do { return try await collector.look(at: others).get() } catch {
@@ -86,7 +86,7 @@ extension ConsoleResponder {
         let places = places(of: membership, own)
         var others = OtherMembers()
         others.members = membership.members.filter { $0.id != own }.map { member in
-            (id: member.id, place: places[member.id] ?? ServerPlace(member))
+            (id: member.id, place: places[member.id] ?? ProbeAddress(member))
         }
         guard !others.members.isEmpty else { return ([], []) }
         others.answers = try await answers(of: membership, besides: own)
@@ -100,17 +100,17 @@ extension ConsoleResponder {
     ///
     /// A configuration without them is usual on hosts with one server each: then all have the same
     /// port.
-    func places(of membership: Membership, _ own: ServerID) -> [ServerID: ServerPlace] {
-        var places: [ServerID: ServerPlace] = [:]
+    func places(of membership: Membership, _ own: ServerID) -> [ServerID: ProbeAddress] {
+        var places: [ServerID: ProbeAddress] = [:]
         let ownHost = membership.member(own)?.quorum.host
         for member in membership.members {
-            var place = ServerPlace(member)
+            var place = ProbeAddress(member)
             let host = member.quorum.host
             // This is the loopback address of another machine, where this server would find itself.
             if HostName.isLoopback(place.host), host != ownHost,
                 !HostName.isLoopback(host.description)
             {
-                places[member.id] = ServerPlace(host: host.description, port: 0)
+                places[member.id] = ProbeAddress(host: host.description, port: 0)
                 continue
             }
             if place.port == 0, member.id == own || host != ownHost {

@@ -17,7 +17,7 @@ final class ConsoleResponder: Sendable {
         /// The name of the ensemble; nil if it has none.
         var ensemble: String?
         /// The port of this server for clients without TLS; nil if there is none.
-        var clientPlace: ServerPlace?
+        var clientPlace: ProbeAddress?
         var parts = PartSettings()
         /// Whether a trusted proxy names the addresses of callers.
         var trustsForwardedFor = false

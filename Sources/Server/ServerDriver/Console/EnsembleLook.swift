@@ -17,18 +17,18 @@ struct EnsembleLook: Sendable {
     private static let eventsMax = 100
 
     init(
-        _ own: ServerGlance, _ membership: Membership, places: [ServerID: ServerPlace],
+        _ own: ServerGlance, _ membership: Membership, places: [ServerID: ProbeAddress],
         _ answers: [ServerID: MemberAnswer], _ trail: ZxidTrail, scheme: String
     ) {
         guard !membership.members.isEmpty else {
-            let place = places[own.id] ?? ServerPlace(host: "localhost", port: 0)
+            let place = places[own.id] ?? ProbeAddress(host: "localhost", port: 0)
             servers = [ShownServer(place: place, glance: own)]
             leader = Int(own.id.rawValue)
             margin = nil
             return
         }
         var shown = membership.members.map { member in
-            let place = places[member.id] ?? ServerPlace(member)
+            let place = places[member.id] ?? ProbeAddress(member)
             let isVoter = member.role == .participant
             if member.id == own.id {
                 return ShownServer(isVoter: isVoter, place: place, glance: own)
@@ -44,7 +44,7 @@ struct EnsembleLook: Sendable {
                 answer.audience == .all
                 || answer.audience == .loopback && HostName.isLoopback(place.host)
             if isOpen, let port = answer.partPort {
-                let address = ServerPlace(host: place.host, port: port).text
+                let address = ProbeAddress(host: place.host, port: port).text
                 server.console = "\(scheme)://\(address)/console"
             }
             return server

@@ -44,7 +44,7 @@ final class MemberCollector: Sendable {
 
     /// Returns the latest answer of each member; one without an answer is missing.
     func look(
-        at members: [(member: Member, place: ServerPlace)]
+        at members: [(member: Member, place: ProbeAddress)]
     ) -> EventLoopFuture<[ServerID: MemberAnswer]> {
         loop.flatSubmit { [self] in
             let ids = Set(members.map(\.member.id))
@@ -63,7 +63,7 @@ final class MemberCollector: Sendable {
         }
     }
 
-    private func ask(_ member: Member, _ place: ServerPlace) {
+    private func ask(_ member: Member, _ place: ProbeAddress) {
         var view = views.value[member.id] ?? View()
         let now = NIODeadline.now()
         guard view.pending == nil,

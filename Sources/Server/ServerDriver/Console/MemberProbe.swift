@@ -42,7 +42,7 @@ struct MemberAnswer: Sendable {
 
     /// Returns a request to the server with the credentials of `caller`; nil if they may not go there.
     func fetch(
-        at place: ServerPlace, for caller: HTTPRequest, _ settings: PartSettings
+        at place: ProbeAddress, for caller: HTTPRequest, _ settings: PartSettings
     ) -> HTTPFetch? {
         guard isPortProven, let partPort,
             settings.maySendSecrets(to: place.host, isSecure: caller.isSecure)
@@ -57,7 +57,7 @@ struct MemberAnswer: Sendable {
 
 /// The other members of the ensemble, with their latest answers.
 struct OtherMembers: Sendable {
-    var members: [(id: ServerID, place: ServerPlace)] = []
+    var members: [(id: ServerID, place: ProbeAddress)] = []
     var answers: [ServerID: MemberAnswer] = [:]
 
     /// Sends a request to each member that tells more than `srvr`, with the credentials of `caller`.
@@ -91,7 +91,7 @@ struct MemberProbe: Sendable {
     static let path = "/console/data/part"
 
     let member: Member
-    let place: ServerPlace
+    let place: ProbeAddress
     let settings: PartSettings
     /// The latest answer of the server; nil if it has not answered the last question.
     var latest: MemberAnswer?

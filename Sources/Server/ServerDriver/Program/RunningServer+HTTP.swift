@@ -41,7 +41,7 @@ extension RunningServer {
         settings.clientPlace = files.plainPort.map { port in
             let address = configuration.clientPortAddress ?? "0.0.0.0"
             let isWildcard = HostName.isWildcard(address)
-            return ServerPlace(host: isWildcard ? "127.0.0.1" : address, port: Int(port))
+            return ProbeAddress(host: isWildcard ? "127.0.0.1" : address, port: Int(port))
         }
         settings.trustsForwardedFor = configuration.admin.trustsForwardedFor
         settings.trustsOwnAddress = ConsoleGuard.trustsOwnAddress(

@@ -59,7 +59,6 @@ package struct CrashPoint: Hashable, Sendable, CustomStringConvertible {
     /// The activity of the server; nil for any activity.
     package var activity: Activity?
 
-    /// Creates a crash point.
     package init(_ step: Step, _ content: Content, _ activity: Activity? = nil) {
         self.step = step
         self.content = content

@@ -68,7 +68,6 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     /// The size of the disk in bytes; nil for no limit.
     package var capacity: Int64?
 
-    /// Creates an empty disk.
     package init() {}
 
     // MARK: Faults

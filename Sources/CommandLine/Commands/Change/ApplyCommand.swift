@@ -1,0 +1,101 @@
+import ArgumentParser
+import EnsemblePlan
+import Formats
+import Messages
+import Reconciler
+import Runtimes
+import Specs
+
+/// The subcommand `aviary apply [SPEC|FILE]`.
+struct ApplyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "apply",
+        abstract: "Change the running ensemble to match a spec, step by step.",
+        discussion: """
+            Takes a spec, or a plan file from 'aviary plan SPEC --out FILE'. A plan is refused if \
+            the members have changed since. Without a file, apply continues an interrupted change. \
+            Ctrl-C is safe at any moment: clients are still served, and the same command continues \
+            the change. --abandon gives up the change and leaves every server as it is.
+            """)
+
+    @Argument(
+        help: "The ensemble spec, a YAML file, or a plan.",
+        completion: .file(extensions: ["yaml", "yml", "plan"]))
+    var source: String?
+
+    @Flag(name: .long, help: "Give up the interrupted change and leave every server as it is.")
+    var abandon = false
+
+    @OptionGroup var options: ChangeOptions
+
+    func validate() throws {
+        if abandon, source != nil {
+            throw ValidationError(
+                "--abandon gives up the interrupted change and takes no file: leave \(source ?? "SPEC") "
+                    + "out")
+        }
+    }
+
+    func run() async throws {
+        try await Program.run {
+            if abandon { return try await giveUp() }
+            let path = source
+            let source = try DesiredStateSource(path, options, isExclusive: true)
+            if let version = source.madeFor { try await check(source, version, path ?? "FILE") }
+            try await options.apply(source)
+        }
+    }
+
+    /// Gives up the interrupted change: the current state becomes the desired state.
+    private func giveUp() async throws {
+        let folder = try options.find()
+        let result = try await folder.abandonChange()
+        func list(_ differences: [SpecDifference]?) -> JSONValue {
+            .list((differences ?? []).map { .string($0.text) })
+        }
+        let strays = result?.strays ?? []
+        var lines = [
+            result.map { result in
+                // The mark of a roll only makes the servers restart.
+                let open = result.givenUp.filter { $0.text != "roll" }
+                let text = open.isEmpty ? result.givenUp.text : open.text
+                return "gave up the change of \(folder.name): "
+                    + (text.isEmpty ? "no steps were left" : text)
+            } ?? "nothing to give up: no change of \(folder.name) was interrupted"
+        ]
+        if let kept = result?.kept, !kept.isEmpty {
+            lines.append("already done, and kept: \(kept.text)")
+        }
+        for id in strays {
+            let text: Message =
+                "server \(id) was started, but is not a member: '\(run: .apply)' stops it "
+                ++ "and moves its files to the folder \"removed\""
+            lines.append(text.plainText)
+        }
+        options.output.show(
+            .object([
+                JSONValue.Field("ensemble", .string(folder.name)),
+                JSONValue.Field("givenUp", list(result?.givenUp)),
+                JSONValue.Field("kept", list(result?.kept)),
+                JSONValue.Field("strays", .list(strays.map { .integer($0) })),
+            ]), lines.joined(separator: "\n"))
+    }
+
+    /// Refuses a plan file that was made for another version of the committed configuration.
+    private func check(_ source: DesiredStateSource, _ version: Int64, _ path: String) async throws
+    {
+        let applier = try source.applier(ChangeSettings())
+        guard let plan = try await applier.plan() else {
+            throw LauncherError(
+                .unreachable,
+                "\(source.name) has no leader, so aviary cannot check whether the plan still fits: "
+                    ++ source.remedy)
+        }
+        guard plan.madeFor == version else {
+            throw LauncherError(
+                "the plan was made for configuration \(ChangePlan.hexadecimal(version)), "
+                    ++ "and \(source.name) now has \(ChangePlan.hexadecimal(plan.madeFor)). Make "
+                    ++ "a new plan: \(run: .plan, source.spec ?? "SPEC", "--out", path)")
+        }
+    }
+}

@@ -1,0 +1,286 @@
+import ArgumentParser
+import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
+import Reconciler
+import Runtimes
+import ServerHosts
+import ServerProbes
+import Specs
+import Storage
+import SystemCalls
+
+/// The options of all commands that change a running ensemble.
+struct ChangeOptions: ParsableArguments {
+    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var output: OutputOptions
+
+    @Option(
+        name: .long, parsing: .unconditional,
+        help: "The maximum wait for one step: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
+    var timeout = 60.0
+
+    @Flag(
+        name: .long, help: "Allow steps that interrupt service when there is no other way."
+    )
+    var acceptOutage = false
+
+    @Option(
+        name: .long,
+        help: """
+            File with the administrator's user:password. Only for ensembles that aviary did not \
+            start.
+            """,
+        completion: .file())
+    var credential: String?
+
+    /// The words that a proposed command needs to have the same options.
+    var repeated: [String] {
+        var words: [String] = []
+        if let credential { words += ["--credential", ShellWord.quoted(credential)] }
+        if let directory = ensemble.place.directory {
+            words += ["--dir", ShellWord.quoted(directory)]
+        }
+        if timeout != 60 {
+            let isWhole = timeout == timeout.rounded()
+            words += ["--timeout", isWhole ? "\(Int(timeout))" : "\(timeout)"]
+        }
+        if acceptOutage { words.append("--accept-outage") }
+        return words
+    }
+
+    /// Returns the folder of the ensemble that the options name.
+    func find() throws -> EnsembleFolder { try ensemble.find().folder }
+
+    /// Returns the folder of a running ensemble, for changes that make no sense while it is
+    /// stopped.
+    func findRunning() throws -> EnsembleFolder {
+        let found = try ensemble.find()
+        guard found.isStopped else { return found.folder }
+        let name = found.folder.name
+        throw LauncherError(
+            .unreachable,
+            "\(name) is stopped. Start it: \(run: .up, "--ensemble", name)")
+    }
+
+    /// Refuses --credential for an ensemble that aviary started.
+    ///
+    /// Such an ensemble has its own credential, and the given one would be ignored.
+    func refuseCredential(for folder: EnsembleFolder) throws {
+        try ChangeOptions.refuse(credential, for: folder)
+    }
+
+    static func refuse(_ credential: String?, for folder: EnsembleFolder) throws {
+        guard credential != nil else { return }
+        throw LauncherError(
+            .misused,
+            "aviary started \(folder.name) and keeps its credential in \(folder.path)/operator: "
+                + "leave out --credential")
+    }
+
+    /// Edits the desired state of an ensemble of this machine, and carries out the change.
+    ///
+    /// The change lock is held from the read to the end, so no other process can edit the state in
+    /// between. `unrecordedLeaving` are members that only the committed configuration knows, and
+    /// that may leave.
+    func change(
+        unrecordedLeaving: [Int] = [], leavingStopped: Bool = false,
+        _ edit: (inout DesiredState, EnsembleFolder) async throws -> Void
+    ) async throws {
+        let folder = try leavingStopped ? findRunning() : find()
+        try refuseCredential(for: folder)
+        let lock = try HeldChangeLock(folder)
+        var desired = try DesiredState(folder)
+        try await edit(&desired, folder)
+        desired.noteCarriedAlong(folder)
+        var source = DesiredStateSource(desired.spec, in: folder, holding: lock)
+        source.wayBack = desired.cost.wayBack
+        source.unrecordedLeaving = unrecordedLeaving
+        source.leavesStopped = leavingStopped
+        try await apply(source)
+    }
+
+    /// Carries out a change and shows its result.
+    func apply(_ source: DesiredStateSource) async throws {
+        try checkCertificates(of: source)
+        let clients = source.clients
+        source.noteLostAddresses()
+        try await apply(
+            { settings in
+                var settings = settings
+                settings.unrecordedLeaving = source.unrecordedLeaving
+                settings.leavesStopped = source.leavesStopped
+                return try source.applier(settings)
+            }, name: source.name,
+            done: { report in
+                source.noteSpecFile()
+                if let wayBack = source.wayBack { Program.note(wayBack) }
+                return text(report, source, clientsBefore: clients)
+            },
+            interrupted: {
+                "interrupted between two steps. To continue: '\(source.resume)'"
+                    ++ source.abandonment
+            })
+    }
+
+    /// Carries out a change; the caller supplies the final messages, and JSON fields of its own.
+    func apply(
+        _ make: (ChangeSettings) throws -> ChangeApplier, name: String,
+        done: (ChangeReport) -> String, fields: (ChangeReport) -> [JSONValue.Field] = { _ in [] },
+        interrupted text: () -> Message
+    ) async throws {
+        let interruption = Interruption()
+        let progress = ChangeProgressView()
+        var settings = ChangeSettings()
+        settings.timeout = timeout
+        settings.isOutageAccepted = acceptOutage
+        settings.isInterrupted = { interruption.hasCome }
+        settings.tell = { progress.show($0) }
+        let applier = try make(settings)
+        do {
+            let report = try await applier.apply()
+            progress.finish()
+            let text = done(report)
+            show(report, name, report.failure == nil ? text : report.probe.summary, fields(report))
+            if let failure = report.failure { throw LauncherError(failure) }
+        } catch let interrupted as ChangeInterrupted {
+            progress.finish()
+            Program.note(interrupted.probe.summary)
+            throw LauncherError(.interrupted, text())
+        } catch {
+            progress.finish()
+            throw error
+        }
+    }
+
+    /// Returns the result as text.
+    ///
+    /// The last line names the client addresses if they have changed.
+    private func text(
+        _ report: ChangeReport, _ source: DesiredStateSource, clientsBefore: [String]
+    ) -> String {
+        guard report.stepCount > 0 else {
+            return "\(source.name) already matches: nothing to change"
+        }
+        let clients = source.clients
+        let news =
+            clients == clientsBefore && !source.isContinued
+            ? "" : " Clients now connect to \(clients.joined(separator: ","))"
+        return "\(report.probe.summary)\nDone: \(report.effort).\(news)"
+    }
+
+    private func show(
+        _ report: ChangeReport, _ name: String, _ text: String, _ more: [JSONValue.Field]
+    ) {
+        let milliseconds = Int(report.seconds * 1000)
+        let version = ChangePlan.hexadecimal(report.version)
+        let probe = report.probe
+        output.show(
+            .object(
+                [
+                    JSONValue.Field("ensemble", .string(name)),
+                    JSONValue.Field("steps", .integer(report.stepCount)),
+                    JSONValue.Field("milliseconds", .integer(milliseconds)),
+                    JSONValue.Field("configVersion", .string(version)),
+                    JSONValue.Field("writes", .integer(probe.writes)),
+                    JSONValue.Field("failed", .integer(probe.failures)),
+                    JSONValue.Field("sessionsLost", .integer(probe.sessionsLost)),
+                    JSONValue.Field(
+                        "longestGapMilliseconds", .integer(Int((probe.longestGap * 1000).rounded()))
+                    ),
+                ] + more), text)
+    }
+}
+
+/// Shows the progress of a change on standard error.
+final class ChangeProgressView {
+    private let begun = MonotonicClock.seconds()
+    private var progress = Progress()
+
+    /// Shows one event.
+    func show(_ event: ChangeProgress) {
+        switch event {
+        case .began(let step, let margin, let reasons):
+            progress.finish()
+            progress = Progress()
+            let state = margin.map { "  (\($0.synced) up to date, \($0.outlook))" } ?? ""
+            Program.note("[\(seconds)] \(step.announcement(because: reasons))\(state)")
+        case .awaiting(let step, let lag):
+            progress.update(ChangeProgressView.awaited(step, lag: lag))
+        case .ended: progress.finish()
+        case .handOverRefused: break
+        case .note(let text):
+            progress.finish()
+            Program.note(text)
+        }
+    }
+
+    func finish() { progress.finish() }
+
+    /// Returns the step that is awaited, and how far the server is behind, if that is known.
+    static func awaited(_ step: ChangeStep, lag: Int?) -> String {
+        let behind = lag.map { $0 > 0 ? ", \($0.counted("transaction")) behind" : "" } ?? ""
+        return "  \(step.text)\(behind)"
+    }
+
+    private var seconds: String {
+        let tenths = Int((MonotonicClock.seconds() - begun) * 10)
+        return "\(tenths / 10).\(tenths % 10) s"
+    }
+}
+
+extension DesiredState {
+    /// Warns about the cost of a membership change before it is done.
+    ///
+    /// `isCountAsked`: the user has named the number of servers.
+    func noteCost(isCountAsked: Bool = false) {
+        if let warning = cost.warning(isCountAsked: isCountAsked) { Program.note(warning) }
+    }
+
+    /// Tells the user that this edit also completes an earlier, interrupted change.
+    func noteCarriedAlong(_ folder: EnsembleFolder) {
+        guard !carriedAlong.isEmpty else { return }
+        Program.note(
+            "An earlier change of \(folder.name) was interrupted. Its open steps are done now, too: "
+                + carriedAlong.text)
+    }
+}
+
+extension ManagedEnsemble {
+    /// Warns about a client port that another program answers too, about a lost credential, and about
+    /// an interrupted change.
+    func noteUnfinishedChange() {
+        for server in servers where server.isClientPortShadowed {
+            let port = server.server.ports.client
+            Program.note(
+                "another program answers at [::1]:\(port), so clients of localhost:\(port) may reach "
+                    + "it instead of server \(server.server.id). Stop it ('ss -tanp sport = :\(port)' "
+                    + "shows it), or give your clients 127.0.0.1:\(port)")
+        }
+        if folder.isCredentialLost {
+            Program.note(
+                "the operator's credential of \(folder.name) is lost, so no command can change the "
+                    ++ "members. '\(folder.credentialRemedy)' creates a new one and restarts every "
+                    ++ "server with it")
+        }
+        guard !isChanging, folder.hasOpenChange else { return }
+        Program.note(
+            "a change of \(folder.name) is not complete: '\(run: .plan)' shows the open "
+                ++ "steps, '\(run: .apply)' continues it, and '\(run: .apply, "--abandon")' gives "
+                ++ "it up")
+    }
+}
+
+extension Program {
+    /// Runs an asynchronous command, and turns its errors into messages and exit codes.
+    static func run(_ subcommand: () async throws -> Void) async throws {
+        let failure: (any Error)?
+        do {
+            try await subcommand()
+            failure = nil
+        } catch { failure = error }
+        try run { if let failure { throw failure } }
+    }
+}

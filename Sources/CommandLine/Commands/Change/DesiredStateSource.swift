@@ -1,0 +1,245 @@
+import Configuration
+import Ensembles
+import Messages
+import Reconciler
+import Runtimes
+import Specs
+import Storage
+
+/// The desired state of a change, from a spec, a plan file, or an interrupted change.
+struct DesiredStateSource {
+    private enum Ensemble {
+        case local(EnsembleFolder)
+        /// Servers that aviary does not start.
+        ///
+        /// `authentication` is the administrator's `user:password`.
+        case external(authentication: String?, spec: String, credential: String?)
+    }
+
+    private let ensemble: Ensemble
+    let wanted: EnsembleSpec
+    /// The configuration version that the plan file was made for; nil without a plan file.
+    private(set) var madeFor: Int64?
+    /// Members that aviary did not start and that may leave; nil if the spec names all that stay.
+    var unrecordedLeaving: [Int]? = []
+    /// Whether servers that the user has stopped stay stopped.
+    var leavesStopped = false
+    /// The change lock, held until the change is complete.
+    private var lock: HeldChangeLock?
+    /// The spec file to remember after the change, for an ensemble of this machine.
+    private var specFile: String?
+    /// Whether this continues an interrupted change, which may have changed the clients' addresses.
+    private(set) var isContinued = false
+    /// The command that restores what the change costs; shown after the change.
+    var wayBack: Message?
+
+    /// Creates the desired state of an ensemble of this machine.
+    init(_ wanted: EnsembleSpec, in folder: EnsembleFolder, holding lock: HeldChangeLock? = nil) {
+        self.init(.local(folder), wanted)
+        self.lock = lock
+        self.isContinued = ((try? folder.loadWanted()) ?? nil) != nil
+    }
+
+    private init(_ ensemble: Ensemble, _ wanted: EnsembleSpec) {
+        self.ensemble = ensemble
+        self.wanted = wanted
+    }
+
+    /// Reads the desired state from the file at `path`, or from the interrupted change.
+    ///
+    /// If `isExclusive`, it takes the change lock: no other process can change anything before the
+    /// last step.
+    init(_ path: String?, _ options: ChangeOptions, isExclusive: Bool = false) throws {
+        func lock(_ folder: EnsembleFolder) throws -> HeldChangeLock? {
+            isExclusive ? try HeldChangeLock(folder) : nil
+        }
+        guard let path else {
+            let folder = try options.find()
+            try options.refuseCredential(for: folder)
+            let lock = try lock(folder)
+            self.init(try DesiredState(folder).spec, in: folder, holding: lock)
+            return
+        }
+        let home = options.ensemble.place.home
+        // Read any other file as a spec; the spec's reader reports the mistakes.
+        let bytes = try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 2 << 20)
+        let text = (bytes ?? nil).map { FileText.decode($0) }
+        if let text, ChangePlanFile.isPlanFile(text) {
+            guard let file = ChangePlanFile(text) else {
+                throw LauncherError(
+                    .wrong,
+                    "\(path) is a damaged plan; '\(run: .plan, "SPEC", "--out", path)' "
+                        ++ "writes a new one")
+            }
+            if let name = options.ensemble.name, name != file.ensemble {
+                throw LauncherError(
+                    .misused,
+                    "\(path) is a plan for ensemble \(file.ensemble), not for \(name). "
+                        ++ "Make a new one: "
+                        ++ "'\(run: .plan, "SPEC", "--ensemble", name, "--out", "FILE")'")
+            }
+            let folder = try home.find(file.ensemble)
+            CommandHints.concern(folder.name, in: home)
+            let lock = try lock(folder)
+            try DesiredState(folder).check(file.wanted)
+            self.init(file.wanted, in: folder, holding: lock)
+            madeFor = file.madeFor
+            unrecordedLeaving = nil
+            return
+        }
+        let spec = try SpecFile.read(path)
+        switch spec.runtime {
+        case .external:
+            self.init(
+                .external(
+                    authentication: try options.authentication(), spec: path,
+                    credential: options.credential), spec)
+        case .process, .docker, .ssh:
+            let folder = try home.find(options.ensemble.name ?? spec.name, startedBy: path)
+            CommandHints.concern(folder.name, in: home)
+            try options.refuseCredential(for: folder)
+            let lock = try lock(folder)
+            var desired = try DesiredState(folder)
+            try desired.adopt(spec)
+            for note in desired.notes { Program.note(note) }
+            if let text = SpecStanding.text(desired.standIns, in: path) { Program.note(text) }
+            desired.noteCost()
+            if let key = desired.spec.keyThatLocksLauncherOut {
+                Program.note(
+                    "With \(key), the servers refuse aviary's own login. Then aviary cannot add, "
+                        + "remove or replace servers, move the leader, or check a roll with its "
+                        + "test client, until you apply a spec without that key.")
+            }
+            if isExclusive { desired.noteCarriedAlong(folder) }
+            self.init(desired.spec, in: folder, holding: lock)
+            unrecordedLeaving = nil
+            specFile = Files.absolute(path)
+            wayBack = desired.cost.wayBack
+        }
+    }
+
+    /// Returns the applier that carries out the change.
+    func applier(_ settings: ChangeSettings) throws -> ChangeApplier {
+        var settings = settings
+        switch ensemble {
+        case .local(let folder):
+            settings.specFile = spec ?? "SPEC"
+            return try ChangeApplier(
+                .hosted(folder, binary: Program.path, lock: lock), to: wanted, settings)
+        case .external(let authentication, let path, _):
+            settings.specFile = path
+            return try ChangeApplier(
+                .external(authentication: authentication, roll: nil), to: wanted, settings)
+        }
+    }
+
+    /// The name of the ensemble.
+    var name: String {
+        switch ensemble {
+        case .local(let folder): folder.name
+        case .external: wanted.name
+        }
+    }
+
+    /// The spec file that describes the ensemble, if one is known.
+    var spec: String? {
+        switch ensemble {
+        case .local(let folder): specFile ?? folder.specFile
+        case .external(_, let path, _): path
+        }
+    }
+
+    /// Whether the ensemble has a folder on this machine.
+    var isLocal: Bool {
+        if case .local = ensemble { return true }
+        return false
+    }
+
+    /// Deletes the record of a change that was interrupted after its last step.
+    func finish() {
+        if case .local(let folder) = ensemble { try? folder.finishChange(wanted) }
+    }
+
+    /// The command that continues an interrupted change.
+    var resume: Message {
+        switch ensemble {
+        case .local(let folder): "\(run: .apply, "--ensemble", folder.name)"
+        case .external(_, let spec, let credential):
+            "\(Remedy(.apply, [spec] + (credential.map { ["--credential", $0] } ?? [])))"
+        }
+    }
+
+    /// A sentence on how to give up the change; empty if the launcher keeps no record of it.
+    var abandonment: Message {
+        isLocal ? ". To give the change up: '\(run: .apply, "--ensemble", name, "--abandon")'" : ""
+    }
+
+    /// The client addresses of the servers on record.
+    var clients: [String] {
+        switch ensemble {
+        case .local(let folder):
+            (((try? folder.load()) ?? nil) ?? wanted).connectString.split(separator: ",")
+                .map(String.init).sorted()
+        // Only the servers know which part of the spec is in force already.
+        case .external: []
+        }
+    }
+
+    /// Warns if the change takes away every address that clients know.
+    func noteLostAddresses() {
+        let before = clients
+        let after = wanted.connectString
+        guard !before.isEmpty,
+            !after.split(separator: ",").contains(where: { before.contains(String($0)) })
+        else { return }
+        Program.note(
+            "After this change no server is left at \(before.joined(separator: ",")). Clients that "
+                + "know only these addresses lose their sessions. They need \(after).")
+    }
+
+    /// Remembers the spec file after the change, or warns that the remembered one is out of date.
+    func noteSpecFile() {
+        guard case .local(let folder) = ensemble else { return }
+        if let specFile {
+            try? folder.rememberSpecFile(specFile)
+        } else if let note = folder.specStanding?.note(ensemble: folder.name) {
+            Program.note(note)
+        }
+    }
+
+    /// The advice if there is no leader.
+    var remedy: Message {
+        switch ensemble {
+        case .local(let folder):
+            "'\(run: .status)' shows which servers are missing, and "
+                ++ "'\(run: .up, "--ensemble", folder.name)' starts them"
+        case .external(_, let spec, _):
+            "start a majority of its servers, and check the client addresses in the spec "
+                ++ "(host, clientHost, and the port client); '\(run: .status, spec)' shows which "
+                ++ "answer"
+        }
+    }
+}
+
+extension EnsembleHome {
+    /// Returns the ensemble of a spec; if it does not exist yet, throws the command that starts it.
+    func find(_ name: String, startedBy spec: String) throws -> EnsembleFolder {
+        do { return try find(name) } catch {
+            guard error.code == .unreachable else { throw error }
+            throw LauncherError(
+                .unreachable,
+                "there is no ensemble \(name) yet. To start it with this spec: "
+                    ++ "\(run: .up, spec)")
+        }
+    }
+}
+
+extension ChangeOptions {
+    /// Returns `user:password` from the file that --credential names.
+    func authentication() throws -> String? {
+        try credential.map { try ChangeOptions.authentication(in: $0) }
+    }
+
+    /// Returns `user:password` from the first line of a file.
+    static func authentication(in path: String) throws -> String { try CredentialFile.read(path) }
+}

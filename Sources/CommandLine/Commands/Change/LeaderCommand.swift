@@ -1,0 +1,139 @@
+import ArgumentParser
+import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
+import Reconciler
+import Runtimes
+import Specs
+
+/// The subcommand `aviary leader [move ID]`.
+struct LeaderCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "leader", abstract: "Show the leader, or make another server the leader.",
+        subcommands: [LeaderShowCommand.self, LeaderMoveCommand.self],
+        defaultSubcommand: LeaderShowCommand.self)
+}
+
+/// The subcommand `aviary leader`.
+struct LeaderShowCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Print the id of the leader.")
+
+    @Argument(
+        help: "The spec, if aviary did not start the servers (runtime external).",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var output: OutputOptions
+
+    func run() throws {
+        try Program.run {
+            let found = try StatusSource(spec, ensemble)
+            guard let leader = found.look().leader else {
+                throw LauncherError(
+                    .unreachable,
+                    "\(found.name) has no leader. "
+                        ++ "'\(run: .status, spec ?? "")' shows which servers "
+                        ++ "are missing")
+            }
+            output.show(
+                .object([
+                    JSONValue.Field("ensemble", .string(found.name)),
+                    JSONValue.Field("leader", .integer(leader.id)),
+                ]), String(leader.id))
+        }
+    }
+}
+
+/// The subcommand `aviary leader move ID [SPEC]`.
+struct LeaderMoveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "move", abstract: "Make another server the leader.",
+        discussion: """
+            The leader hands over, without an election, as soon as the other server has all its \
+            data. With 'runtime: external' name the spec. A leader of Apache ZooKeeper chooses its \
+            successor itself: aviary turns that leader into an observer for a moment, and repeats \
+            this until the server that you named leads.
+            """)
+
+    @Argument(help: "The id of the new leader.")
+    var id: Int
+
+    @Argument(
+        help: "The spec of an ensemble that aviary did not start (runtime external).",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @OptionGroup var options: ChangeOptions
+
+    func run() async throws {
+        try await Program.run {
+            let progress = ChangeProgressView()
+            var settings = ChangeSettings()
+            settings.timeout = options.timeout
+            settings.isOutageAccepted = options.acceptOutage
+            settings.tell = { progress.show($0) }
+            let interruption = Interruption()
+            settings.isInterrupted = { interruption.hasCome }
+            let (name, move) = try mover(settings)
+            let report: LeaderMoveReport
+            do { report = try await move.run(to: id) } catch let interrupted as ChangeInterrupted {
+                progress.finish()
+                Program.note(interrupted.probe.summary)
+                throw LauncherError(
+                    .interrupted,
+                    "interrupted before server \(id) became the leader. All servers have the roles "
+                        + "they had. To continue, run the same command again")
+            } catch {
+                progress.finish()
+                throw error
+            }
+            progress.finish()
+            show(report, name)
+        }
+    }
+
+    private func mover(
+        _ settings: ChangeSettings
+    ) throws -> (name: String, move: LeaderMove) {
+        func hosted(_ folder: EnsembleFolder) throws -> (String, LeaderMove) {
+            let target = ChangeTarget.hosted(folder, binary: Program.path, lock: nil)
+            return (folder.name, try LeaderMove(target, DesiredState(folder).spec, settings))
+        }
+        guard let spec else { return try hosted(options.findRunning()) }
+        let read = try SpecFile.read(spec)
+        guard read.runtime == .external else {
+            let folder = try options.ensemble.place.home.find(
+                options.ensemble.name ?? read.name, startedBy: spec)
+            CommandHints.concern(folder.name, in: options.ensemble.place.home)
+            return try hosted(folder)
+        }
+        var settings = settings
+        settings.specFile = spec
+        return (
+            read.name,
+            try LeaderMove(
+                .external(authentication: options.authentication(), roll: nil), read, settings)
+        )
+    }
+
+    private func show(_ report: LeaderMoveReport, _ name: String) {
+        let gap = Int((report.probe.longestGap * 1000).rounded())
+        let text =
+            report.changeCount == 0
+            ? "server \(report.leader) already leads \(name)"
+            : "server \(report.leader) leads \(name)\n\(report.probe.summary)"
+        options.output.show(
+            .object([
+                JSONValue.Field("ensemble", .string(name)),
+                JSONValue.Field("leader", .integer(report.leader)),
+                JSONValue.Field("changes", .integer(report.changeCount)),
+                JSONValue.Field("writes", .integer(report.probe.writes)),
+                JSONValue.Field("failed", .integer(report.probe.failures)),
+                JSONValue.Field("sessionsLost", .integer(report.probe.sessionsLost)),
+                JSONValue.Field("longestGapMilliseconds", .integer(gap)),
+            ]), text)
+    }
+}

@@ -1,0 +1,60 @@
+import ArgumentParser
+import EnsemblePlan
+import Messages
+import Reconciler
+import Runtimes
+import ServerHosts
+import Specs
+import Storage
+
+/// The subcommand `aviary plan [SPEC]`.
+struct PlanCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "plan",
+        abstract: "Show the steps that make the running ensemble match a spec.",
+        discussion: """
+            Changes nothing. Without a spec it shows the open steps of an interrupted change. Exit \
+            codes: 0 no changes, 2 changes, 1 an obstacle, 69 too few servers run.
+            """)
+
+    @Argument(
+        help: "The ensemble spec, a YAML file.", completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @OptionGroup var options: ChangeOptions
+
+    @Option(name: .long, help: "Write the plan to a file for 'aviary apply'.")
+    var out: String?
+
+    func run() async throws {
+        try await Program.run {
+            let source = try DesiredStateSource(spec, options)
+            source.noteLostAddresses()
+            var settings = ChangeSettings()
+            settings.isOutageAccepted = options.acceptOutage
+            let applier = try source.applier(settings)
+            let name = source.name
+            guard let plan = try await applier.plan() else {
+                throw LauncherError(
+                    .unreachable,
+                    "\(name) has no leader, so its members cannot be read: " ++ source.remedy)
+            }
+            if let out {
+                guard source.isLocal else {
+                    throw LauncherError(
+                        .misused,
+                        "--out is only for ensembles that aviary started. Use the spec "
+                            ++ "instead: '\(run: .apply, "SPEC")'")
+                }
+                let file = ChangePlanFile(
+                    ensemble: name, madeFor: plan.madeFor, wanted: source.wanted)
+                try LauncherFile.write(file.text(plan), asked: Files.absolute(out))
+            }
+            // No step is left of the interrupted change: delete its record.
+            if spec == nil, plan.entries.isEmpty, plan.obstacle == nil { source.finish() }
+            options.output.show(plan.json(ensemble: name), plan.text(ensemble: name))
+            if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
+            if !plan.entries.isEmpty { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+import ArgumentParser
+import Messages
+import Specs
+
+/// The subcommand `aviary restart ID…`.
+struct RestartCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restart", abstract: "Stop servers cleanly and start them again.",
+        discussion: """
+            One after the other, without waiting until each serves again. 'aviary roll' waits.
+            """)
+
+    @OptionGroup var servers: ServerOptions
+
+    func run() throws {
+        try Program.run {
+            var ensemble = try servers.find()
+            let interruption = Interruption()
+            ensemble.announceLoss(servers.ids)
+            try ensemble.exclusively(for: "restart") { ensemble in
+                try ensemble.checkIDs(servers.ids)
+                for id in servers.ids {
+                    _ = try ensemble.stopShowingProgress([id], interruption)
+                    guard try ensemble.start(id) else {
+                        throw LauncherError(
+                            "another process started server \(id) during this restart"
+                        )
+                    }
+                }
+            }
+            try servers.checkAlive(ensemble, servers.ids)
+            servers.report(ensemble, servers.ids, "restarted")
+        }
+    }
+}

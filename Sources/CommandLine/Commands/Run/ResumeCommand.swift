@@ -1,0 +1,12 @@
+import ArgumentParser
+import Specs
+
+/// The subcommand `aviary resume ID…`.
+struct ResumeCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "resume", abstract: "Resume paused servers (SIGCONT).")
+
+    @OptionGroup var servers: ServerOptions
+
+    func run() throws { try Program.run { try servers.send(.resume, "resumed") } }
+}

@@ -1,0 +1,29 @@
+import ArgumentParser
+import EnsembleDoctor
+import ServerDriver
+
+/// The subcommand `aviary server ZOO_CFG`.
+struct ServerCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "server",
+        abstract: "Run one server in the foreground, from its zoo.cfg.",
+        discussion: """
+            It runs standalone if the file lists no other server, else as a member of the \
+            ensemble. It reads any zoo.cfg of Apache ZooKeeper. SIGTERM and Ctrl-C stop it \
+            cleanly.
+            """)
+
+    @Argument(help: "The configuration file.", completion: .file(extensions: ["cfg"]))
+    var configurationFile: String
+
+    func run() throws {
+        let examination = OwnExamination(of: configurationFile)
+        let code = ServerProgram.run(configurationPath: configurationFile) {
+            examination.findings()
+        }
+        // Exit code 2 of Apache ZooKeeper means a wrong invocation; here the configuration is
+        // wrong.
+        if code == 2 { throw ExitCode(ExitStatus.inputIsWrong.rawValue) }
+        if code != 0 { throw ExitCode(code) }
+    }
+}

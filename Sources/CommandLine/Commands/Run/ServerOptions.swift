@@ -1,0 +1,101 @@
+import ArgumentParser
+import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
+import ServerHosts
+import Specs
+import SystemCalls
+
+/// The servers that a command acts on, and the report of the result.
+struct ServerOptions: ParsableArguments {
+    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var output: OutputOptions
+
+    @Argument(help: "The ids of the servers.")
+    var ids: [Int]
+
+    /// Returns the ensemble; throws if it lacks one of the servers.
+    func find() throws -> ManagedEnsemble {
+        let found = try ensemble.find()
+        try found.checkIDs(ids)
+        return found
+    }
+
+    /// Sends a signal to each server, and reports those that do not run.
+    ///
+    /// `remedy` is the command that brings the servers back; nil if the signal does not interrupt
+    /// their service.
+    func send(_ signal: Signal, _ done: String, remedy: Remedy.Subcommand? = nil) throws {
+        let found = try find()
+        let loss = remedy == nil ? nil : found.announceLoss(ids)
+        var missed: [Int] = []
+        for server in found.servers where ids.contains(server.server.id) {
+            if try !ServerProcess(server).signal(signal) { missed.append(server.server.id) }
+        }
+        let unreachable = found.unreachable(among: missed)
+        report(found, ids.filter { !missed.contains($0) }, done)
+        if let remedy { loss?.noteRemedy(remedy) }
+        guard missed.isEmpty else {
+            guard unreachable.isEmpty else {
+                throw LauncherError(.unreachable, unreachable.joined(separator: "\n  "))
+            }
+            let names = missed.map(String.init)
+            throw LauncherError(
+                "server \(names.joined(separator: ", ")) of \(found.folder.name) does not "
+                    ++ "run. '\(run: .start, names.joined(separator: " "))' starts it")
+        }
+    }
+
+    /// Throws a complaint about servers that ended right after their start.
+    func checkAlive(_ ensemble: ManagedEnsemble, _ started: [Int]) throws {
+        let ended = ensemble.endedAtOnce(started)
+        guard !ended.isEmpty else { return }
+        for server in ensemble.servers where ended.contains(server.server.id) {
+            Program.note("server \(server.server.id): " ++ MergedLog.reason(of: server))
+        }
+        let names = ended.map(String.init).joined(separator: " ")
+        throw LauncherError(
+            "these servers of \(ensemble.folder.name) stopped right after their start: "
+                ++ "\(names). The reason is above. '\(run: .logs, names)' shows the whole log")
+    }
+
+    /// Shows the result, one line for each server.
+    func report(_ ensemble: ManagedEnsemble, _ changed: [Int], _ done: String) {
+        let name = ensemble.folder.name
+        if output.json {
+            Program.show(
+                JSONValue.object([
+                    JSONValue.Field("ensemble", .string(name)),
+                    JSONValue.Field("did", .string(done)),
+                    JSONValue.Field("servers", .list(changed.map { .integer($0) })),
+                ]).text)
+            return
+        }
+        for id in changed { Program.show("server \(id) of \(name): \(done)") }
+    }
+}
+
+extension ManagedEnsemble {
+    /// Throws a complaint about ids that no server has.
+    func checkIDs(_ ids: [Int]) throws {
+        let known = servers.map(\.server.id)
+        let unknown = ids.filter { !known.contains($0) }
+        for id in unknown {
+            guard let place = folder.formerPlace(of: id) else { continue }
+            throw LauncherError(
+                .misused,
+                "server \(id) was removed from \(folder.name) permanently. Its files are "
+                    ++ "in \(place). '\(run: .add, "--ensemble", folder.name)' starts a new "
+                    ++ "server with a new id")
+        }
+        guard unknown.isEmpty else {
+            let names = unknown.map(String.init).joined(separator: ", ")
+            throw LauncherError(
+                .misused,
+                "there is no server \(names) in \(folder.name), only "
+                    ++ "\(known.map(String.init).joined(separator: ", "));  '\(run: .status)' shows them"
+            )
+        }
+    }
+}

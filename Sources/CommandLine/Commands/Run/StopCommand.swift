@@ -1,0 +1,23 @@
+import ArgumentParser
+import Specs
+
+/// The subcommand `aviary stop ID…`.
+struct StopCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "stop", abstract: "Stop servers cleanly. 'aviary start ID' starts them again.")
+
+    @OptionGroup var servers: ServerOptions
+
+    func run() throws {
+        try Program.run {
+            let ensemble = try servers.find()
+            let loss = ensemble.announceLoss(servers.ids)
+            let stopped = try ensemble.stopShowingProgress(servers.ids, Interruption())
+            for id in servers.ids where !stopped.contains(id) {
+                Program.note("server \(id) was not running")
+            }
+            servers.report(ensemble, stopped, "stopped")
+            loss.noteRemedy(.start)
+        }
+    }
+}

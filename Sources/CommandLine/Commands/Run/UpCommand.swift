@@ -1,0 +1,244 @@
+import ArgumentParser
+import Configuration
+import EnsembleDoctor
+import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
+import ServerProbes
+import Specs
+import SystemCalls
+
+/// The subcommand `aviary up [SPEC] [-n 3] [--detach]`.
+struct UpCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "up",
+        abstract: "Start an ensemble on this machine and wait until it is ready.",
+        discussion: """
+            Without a spec it starts three servers. In the foreground it shows their logs until \
+            Ctrl-C, which stops all servers cleanly. The next 'aviary up' continues with the same \
+            data and ports.
+            """)
+
+    @Argument(
+        help: "The ensemble spec, a YAML file. Default: three servers.",
+        completion: .file(extensions: ["yaml", "yml"]))
+    var spec: String?
+
+    @Option(
+        name: [.customShort("n"), .customLong("servers")], parsing: .unconditional,
+        help: "The number of servers.")
+    var count: Int?
+
+    @Option(
+        name: .long, parsing: .unconditional,
+        help: ArgumentHelp(
+            "The first client port. Each further server uses the next port.",
+            valueName: "port"))
+    var port: Int?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The address to listen on: 0.0.0.0 for all machines, 127.0.0.1 for this one only.",
+            valueName: "address"))
+    var listen: String?
+
+    @Flag(name: .long, help: "Leave the servers running in the background.")
+    var detach = false
+
+    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var output: OutputOptions
+
+    @Option(
+        name: .long, parsing: .unconditional,
+        help: "How long to wait until the ensemble is ready: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
+    var timeout = 60.0
+
+    func validate() throws {
+        if let count, !(1...255).contains(count) {
+            throw ValidationError("-n is the number of servers, 1 to 255")
+        }
+        if count != nil, spec != nil {
+            throw ValidationError("the spec sets the number of servers: leave out -n")
+        }
+        if port != nil, spec != nil {
+            throw ValidationError("the spec sets the ports: write 'ports: \(port ?? 0)' into it")
+        }
+        if let port, !Ports.bases.contains(port) {
+            throw ValidationError(
+                "--port is the first port, \(Ports.bases.lowerBound) to \(Ports.bases.upperBound)")
+        }
+        if let listen, HostName.listenAddress(listen) == nil {
+            throw ValidationError(
+                "--listen takes an address without a port, such as 0.0.0.0 or 127.0.0.1")
+        }
+        if output.json, !detach {
+            throw ValidationError("--json needs --detach: without it, 'up' shows logs")
+        }
+    }
+
+    func run() async throws {
+        try await Program.run {
+            let begun = MonotonicClock.seconds()
+            let interruption = Interruption()
+            let wanted = try spec.map { try SpecFile.read($0) }
+            let folder = try folder(wanted)
+            CommandHints.concern(folder.name, in: ensemble.place.home)
+            let (chosen, started) = try folder.exclusivelyBeginning(for: "up") {
+                try start(wanted, in: folder)
+            }
+            try Readiness(chosen, started, since: begun, isDetached: detach)
+                .await(seconds: timeout, interruption, output)
+            if let left = chosen.resumption?.left, !left.isEmpty {
+                let words = spec ?? "--ensemble \(chosen.folder.name)"
+                Program.note(
+                    "the running servers differ from the spec: \(left.text). To change "
+                        ++ "them: '\(run: .apply, words)'"
+                )
+            }
+            chosen.noteUnfinishedChange()
+            try makeCurrent(chosen.folder.name)
+            if detach { return }
+            if started.isEmpty {
+                Program.note("the servers were already running; Ctrl-C stops them, too")
+            }
+            try await ForegroundRun(ensemble: chosen).run(until: interruption)
+        }
+    }
+
+    /// Makes the ensemble that was started last the current one.
+    private func makeCurrent(_ name: String) throws {
+        let home = ensemble.place.home
+        guard home.names.count > 1, (try? home.find(nil).name) != name else { return }
+        try home.use(name)
+        CommandHints.concern(name, in: home)
+        Program.note("\(name) is the current ensemble; to choose another: '\(run: .use, "NAME")'")
+    }
+
+    /// Starts the stopped servers, and reports what differs from the previous run.
+    private func start(
+        _ wanted: EnsembleSpec?, in folder: EnsembleFolder
+    ) throws -> (ManagedEnsemble, started: [Int]) {
+        var chosen = try choose(wanted, in: folder)
+        let wished = chosen.spec.servers
+        if let taken = chosen.resumption?.taken, !taken.isEmpty {
+            Program.note("starting with the changes of the spec: \(taken.text)")
+        }
+        if chosen.resumption != nil { folder.noteOpenRestore() }
+        let started = try chosen.start()
+        if let spec { try folder.rememberSpecFile(Files.absolute(spec)) }
+        if chosen.spec.isOpenByDefault {
+            let name = "--ensemble \(folder.name)"
+            Program.note(
+                "Every machine that reaches this one can connect to \(folder.name), as "
+                    ++ "before. Close it: \(run: .down, name) && "
+                    ++ "\(run: .up, name, "--listen", "127.0.0.1")")
+        } else if chosen.resumption == nil, chosen.spec.runtime == .process,
+            !chosen.spec.config.contains(where: { $0.key == "clientPortAddress" }),
+            let open = chosen.spec.servers.first(where: {
+                !HostName.isLoopback($0.host) && chosen.spec.clientAddress(of: $0) == nil
+            })
+        {
+            Program.note(
+                "Every machine that reaches this one can connect to \(folder.name), because the spec "
+                    + "names the host \(open.host). For this machine "
+                    + "alone, write localhost")
+        }
+        for (old, new) in zip(wished, chosen.spec.servers)
+        where old.ports.client != new.ports.client {
+            Program.note(
+                "Port \(old.ports.client) is in use. Server \(new.id) uses port \(new.ports.client) from "
+                    + "now on.")
+        }
+        for (old, new) in zip(wished, chosen.spec.servers) {
+            guard let before = old.ports.secureClient, let after = new.ports.secureClient,
+                before != after
+            else { continue }
+            Program.note(
+                "Port \(before) is in use. Server \(new.id) uses port \(after) for TLS from now on."
+            )
+        }
+        return (chosen, started)
+    }
+
+    /// Returns the ensemble's folder, which may not exist yet.
+    private func folder(_ wanted: EnsembleSpec?) throws -> EnsembleFolder {
+        if let wanted, wanted.runtime == .external {
+            throw LauncherError(
+                .wrong,
+                "This spec has runtime: external, so aviary does not start its servers. "
+                    ++ "Write their files: "
+                    ++ "\(run: .generate, spec.map(ShellWord.quoted) ?? "SPEC", "--out", "DIR"). "
+                    ++ "Start each one: \(run: .server, "ZOO_CFG")")
+        }
+        let home = ensemble.place.home
+        let name = try ensemble.name ?? wanted?.name ?? known(in: home) ?? "local"
+        return home.folder(name)
+    }
+
+    /// Returns the ensemble of the spec, the existing one, or a new one of servers on this machine.
+    private func choose(
+        _ wanted: EnsembleSpec?, in folder: EnsembleFolder
+    ) throws -> ManagedEnsemble {
+        let name = folder.name
+        let known = try folder.load()
+        if let count, let known, known.servers.count != count {
+            throw LauncherError(
+                .misused,
+                "ensemble \(name) has \(known.servers.count) servers, not \(count). To "
+                    ++ "start them: '\(run: .up, "--ensemble", name)'. To change their number: "
+                    ++ "'\(run: .scale, count)'. To start another ensemble: --ensemble NAME")
+        }
+        if let port, let known, known.portBase != port {
+            throw LauncherError(
+                .misused,
+                "ensemble \(name) already has its ports: clients connect to "
+                    ++ "\(known.connectString). Start another ensemble there: "
+                    ++ "\(run: .up, "--ensemble", "NAME", "--port", port)")
+        }
+        var spec =
+            wanted ?? known ?? EnsembleSpec.local(name: name, count: count ?? 3, portBase: port)
+        if let address = listen.flatMap(HostName.listenAddress) {
+            spec = spec.listening(at: address)
+        }
+        // Only for the file that started this ensemble. A file of another project with the same
+        // name is refused.
+        if let known, folder.specFile == self.spec.map(Files.absolute),
+            let difference = folder.servers(of: spec, differFrom: known)
+        {
+            Program.note(
+                "\(difference) Starting the existing servers. To change them: "
+                    ++ "\(run: .apply, self.spec.map(ShellWord.quoted) ?? "SPEC")")
+            spec = listen.flatMap(HostName.listenAddress).map(known.listening) ?? known
+        }
+        if let known {
+            let left: String?
+            (spec, left) = folder.startable(spec, known: known)
+            if let left {
+                Program.note(
+                    "\(name) starts at its old addresses. To move it to \(left) while it "
+                        ++ "runs: write 'listen: \(left)' into its spec, then run: "
+                        ++ "\(run: .apply, self.spec.map(ShellWord.quoted) ?? "SPEC")")
+            }
+        } else {
+            if let problem = SpecVisit.problemOfHosts(spec) {
+                throw LauncherError(.wrong, problem)
+            }
+            if let count, count % 2 == 0 { Program.note(EnsembleSpec.costOfEven(count)) }
+            spec = spec.closedByDefault()
+        }
+        return try ManagedEnsemble(spec, in: folder, binary: Program.path)
+    }
+
+    /// Returns the name of the ensemble to continue if none is named; nil if there is no ensemble.
+    private func known(in home: EnsembleHome) throws -> String? {
+        let names = home.names
+        if names.isEmpty { return nil }
+        // 'aviary up' without arguments creates 'local'. Without a current ensemble it also
+        // continues 'local'.
+        if home.current == nil, names.contains("local") { return "local" }
+        return try home.find(nil).name
+    }
+}

@@ -1,0 +1,61 @@
+import Configuration
+import Formats
+import Messages
+import Specs
+import Storage
+
+/// Reads the spec file of a command, and reports all its mistakes at once.
+enum SpecFile {
+    private static let sizeMax = 2 << 20
+
+    /// Returns the spec in the file at `path`.
+    ///
+    /// The ensemble has the name of the file, unless the spec sets another one.
+    static func read(_ path: String) throws -> EnsembleSpec {
+        try examine(path).spec
+    }
+
+    /// Returns the spec and the number of warnings that were shown.
+    static func examine(_ path: String) throws -> (spec: EnsembleSpec, warningCount: Int) {
+        let text = FileText.decode(try bytes(path))
+        let file = path.split(separator: "/").last.map(String.init) ?? path
+        let name = file.split(separator: ".").first.map(String.init) ?? "local"
+        let (spec, problems) = SpecParser.parse(text, file: path, defaultName: name)
+        for problem in problems { Program.note(problem.rendered(file: path, source: text)) }
+        let errors = problems.filter { $0.severity == .error }
+        guard errors.isEmpty, let spec else {
+            throw LauncherError(
+                .wrong,
+                "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); "
+                    ++ "'\(run: .schema)' prints the format of a spec")
+        }
+        return (spec, problems.count)
+    }
+
+    private static func bytes(_ path: String) throws -> [UInt8] {
+        let found: [UInt8]?
+        do throws(StorageError) {
+            found = try AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: sizeMax + 1)
+        } catch {
+            throw LauncherError(
+                .wrong,
+                "the spec \(path) \(error.message). It must be a YAML file that you may read. Look at "
+                    + "it: ls -ld \(ShellWord.quoted(path))")
+        }
+        guard let found else {
+            let isName = SpecParser.isName(path) && !path.contains(".")
+            throw LauncherError(
+                .wrong,
+                "there is no file \(path). "
+                    ++ (isName ? "To name an ensemble: --ensemble \(path). " : "")
+                    ++ "To start three servers without a file: \(run: .up). To see the format "
+                    ++ "of a spec: \(run: .schema)")
+        }
+        guard found.count <= sizeMax else {
+            throw LauncherError(
+                .wrong,
+                "\(path) is larger than \(sizeMax >> 20) MiB, the limit for a spec")
+        }
+        return found
+    }
+}

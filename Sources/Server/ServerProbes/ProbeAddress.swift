@@ -1,0 +1,35 @@
+internal import AviaryJute
+package import AviaryRecords
+import Configuration
+
+/// The address at which a server listens for clients.
+package struct ProbeAddress {
+    package var host: String
+    package var port: Int
+
+    package init(host: String, port: Int) {
+        self.host = host
+        self.port = port
+    }
+
+    /// Takes the client address of a member; for a wildcard, the host of the server.
+    package init(_ member: Member) {
+        let client = member.client
+        let isWildcard = client?.isWildcard ?? true
+        host = (isWildcard ? member.quorum.host : client?.host ?? member.quorum.host).description
+        port = Int(client?.port ?? 0)
+    }
+
+    /// The address in the form that a user types.
+    package var text: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+
+    /// Returns the answers of all servers to `srvr`; they are asked at the same time.
+    package static func summaries(_ places: [ProbeAddress]) -> [ServerSummary] {
+        ask("srvr", places).map { ServerSummary($0) }
+    }
+
+    package static func ask(_ word: String, _ places: [ProbeAddress]) -> [String?] {
+        FourLetterClient.ask(
+            places.map { FourLetterClient.Question(word: word, host: $0.host, port: $0.port) })
+    }
+}
