@@ -27,7 +27,7 @@ package final class ExternalRoll {
     private let restarter: any ServerRestarter
     let seconds: Double
     private let home: String
-    private(set) var lock: RollLock?
+    private var lock: RollLock?
     private let again: ([Int]) -> Remedy
     private var specFile = "SPEC"
     private(set) var isInterrupted: () -> Bool = { false }
@@ -95,6 +95,9 @@ package final class ExternalRoll {
     func finish() { restarter.finish(self) }
 
     func end() { lock = nil }
+
+    /// The descriptor of the lock, for a command to inherit; -1 before the roll begins.
+    var lockDescriptor: CInt { lock?.descriptor ?? -1 }
 
     /// The command that restarts the remaining servers.
     package var resume: Remedy { again(left) }

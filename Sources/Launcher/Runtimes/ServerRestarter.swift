@@ -121,7 +121,7 @@ package struct CommandRestarter: ServerRestarter {
                 "AVIARY_ID=\(id)", "AVIARY_HOST=\(roll.host(of: turn.member))",
                 "AVIARY_CLIENT=\(turn.place.text)",
             ] + (roll.product.map { ["AVIARY_PRODUCT=\($0)"] } ?? [])
-        let lock = roll.lock?.descriptor ?? -1
+        let lock = roll.lockDescriptor
         var isSaid = false
         let result = ShellCommand.run(command, variables, holding: lock, seconds: roll.seconds) {
             turn.tick()
