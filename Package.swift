@@ -236,14 +236,6 @@ let package = Package(
                 "Ensembles", "Formats", "Messages", "ServerCore", "ServerDriver", "ServerHosts",
                 "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Tree",
             ]),
-        // Restore to a past moment, and recovery after the loss of a majority
-        module(
-            "Operations/EnsembleRecovery",
-            [
-                "AviaryRecords", "Backups", "Configuration", "DataHistory", "EnsemblePlan",
-                "Ensembles", "Formats", "Messages", "Salvage", "ServerHosts", "ServerProbes",
-                "Specs", "Storage", "SystemCalls",
-            ]),
         // Subtrees as files: export, comparison and import; and the changes of a subtree
         module(
             "Operations/TreeFiles",
@@ -251,6 +243,14 @@ let package = Package(
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "DataHistory",
                 "EnsemblePlan", "Formats", "GuardedCommands", "Messages", "ServerHosts", "Specs",
                 "Storage", "SystemCalls",
+            ]),
+        // Restore to a past moment, and recovery after the loss of a majority
+        module(
+            "Operations/EnsembleRecovery",
+            [
+                "AviaryClient", "AviaryRecords", "Backups", "Configuration", "DataHistory",
+                "EnsemblePlan", "Ensembles", "Formats", "Messages", "Salvage", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls", "TreeFiles",
             ]),
         // The temporary ensemble of `aviary test`, and the faults of `--chaos`
         module(

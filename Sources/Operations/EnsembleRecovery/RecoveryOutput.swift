@@ -3,7 +3,7 @@ package import Storage
 
 /// Where a restore or a recovery sends what the user must know while it works.
 package struct RecoveryOutput {
-    /// Takes a part of the result. It must return even if nothing reads the result any more.
+    /// Takes a part of the result, and returns even if nothing reads the result any more.
     let show: (Message) -> Void
     /// Takes warnings and advice.
     let note: (Message) -> Void

@@ -6,6 +6,7 @@ import DataHistory
 import ServerHosts
 import ServerProbes
 import Storage
+import SystemCalls
 import Testing
 
 @testable import Backups

@@ -5,10 +5,6 @@ import Formats
 import GuardedCommands
 import Messages
 import ServerDriver
-import ServerHosts
-import ServerProbes
-import Specs
-import Storage
 import Synchronization
 import SystemCalls
 

@@ -1,14 +1,9 @@
 import ArgumentParser
 import AviaryRecords
-import EnsemblePlan
 import EnsembleRecovery
 import Ensembles
 import Formats
 import Messages
-import Salvage
-import ServerHosts
-import ServerProbes
-import Specs
 import SystemCalls
 
 /// The subcommand `aviary recover --lost ID,ID… [--plan]`.

@@ -1,16 +1,10 @@
 import ArgumentParser
-import AviaryClient
 import AviaryRecords
 import DataHistory
-import EnsemblePlan
 import EnsembleRecovery
 import Ensembles
 import Formats
 import Messages
-import ServerHosts
-import Specs
-import Storage
-import TreeFiles
 
 /// The subcommand `aviary restore [DATA] [--to MOMENT] [--into DIR]… [--path ZNODE] [--plan]`.
 struct RestoreCommand: AsyncParsableCommand {
@@ -82,15 +76,22 @@ struct RestoreCommand: AsyncParsableCommand {
         var restore = EnsembleRestore(in: ensemble.place.home, .terminal) { try ensemble.find() }
         (restore.data, restore.moment) = (data, to)
         (restore.isOnlyPlanned, restore.allowsOtherEnsemble) = (isOnlyPlanned, otherEnsemble)
-        if let path { return try await restoreSubtree(Path(path), restore) }
-        try Program.run {
-            try into.isEmpty ? restore.replaceData() : restore.write(into: into, above: seen.epoch)
+        guard let path else {
+            return try Program.run {
+                try into.isEmpty
+                    ? restore.replaceData() : restore.write(into: into, above: seen.epoch)
+            }
+        }
+        try await client.perform { session, chroot in
+            try await restore.restoreSubtree(
+                Path(path), through: session, chroot, with: client.server ?? "localhost:2181",
+                of: client.ownFolder, progress: ReadingLine.show)
         }
     }
 }
 
 extension RecoveryOutput {
-    /// Prints on the terminal. A reader that has seen enough does not end the program early.
+    /// Prints on the terminal; a reader that has seen enough does not end the program early.
     static var terminal: RecoveryOutput {
         RecoveryOutput(
             show: { Program.showAndGoOn(Program.text($0)) }, note: { Program.note($0) },
@@ -102,82 +103,5 @@ extension EnsembleFolder {
     /// Says that a restore was interrupted, before something completes it.
     func noteOpenRestore() {
         if let openRestoreNote { Program.note(openRestoreNote) }
-    }
-}
-
-// One znode of a running ensemble, and all below it.
-extension RestoreCommand {
-    fileprivate func restoreSubtree(_ top: Path, _ restore: EnsembleRestore) async throws {
-        try await client.perform { session, chroot in
-            guard chroot.absolute("/") == "/" else {
-                throw LauncherError(
-                    .misused,
-                    "leave out the path after --server: --path is the whole path")
-            }
-            let source = try restore.findSource()
-            let restoration = source.restoration
-            let folder = client.ownFolder
-            Program.note(source.heading(target: folder?.title ?? client.server ?? "localhost:2181"))
-            if let folder, source.isForeign(to: folder),
-                try await session.getChildren(.root).children.contains(where: { $0 != "zookeeper" })
-            {
-                try restore.requireConsent(source, folder)
-            }
-            let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
-            if let part = source.partialWarning { Program.note(part) }
-            let past = try restoration.znodes(below: top) {
-                ReadingLine.show("collecting", detail: ", \($0) znodes so far")
-            }
-            let requests = ZnodeRequests(session, chroot: chroot)
-            let way = SubtreeReturn(top, to: past, through: requests)
-            let plan = try await way.plan {
-                ReadingLine.show("comparing", detail: ", \($0) znodes so far")
-            }
-            guard !past.isEmpty || !plan.changes.isEmpty else {
-                throw LauncherError("there is no znode \(top), neither then nor now")
-            }
-            for change in plan.changes { Program.showAndGoOn(change.text) }
-            for path in plan.left {
-                Program.showAndGoOn("= \(path) stays: a session uses it")
-            }
-            let count = plan.changes.count.counted("change")
-            let moment = "\(restoration.target)\(time)"
-            guard !isOnlyPlanned, !plan.changes.isEmpty || !plan.counters.isEmpty else {
-                SequenceCounter.tell(plan.counters, "must be raised", note: Program.note)
-                return Program.note("\(top) as it was at \(moment): \(count)")
-            }
-            let result: SubtreeReturn.Result
-            let low: [SequenceCounter]
-            do {
-                result = try await way.perform(plan) {
-                    ReadingLine.show("changing", detail: ", \($0) of \(count)")
-                }
-                low = try await requests.raise(plan.counters, note: Program.note)
-            } catch {
-                throw Unfinished(state: "\(top) is only partly restored", cause: error)
-            }
-            try conclude(top, at: moment, result, low)
-        }
-    }
-
-    /// Says how far the subtree is back; throws if programs cannot go on with it as before.
-    private func conclude(
-        _ top: Path, at moment: String, _ result: SubtreeReturn.Result, _ low: [SequenceCounter]
-    ) throws {
-        let queue = low.first(where: \.hasNumberedChildren)
-        let state = result.conflicts.isEmpty && queue == nil ? "as it was at" : "partly restored to"
-        Program.note("\(top) is \(state) \(moment): \(result.changes.counted("change"))")
-        if result.changes > 0 { Program.note(ZnodeRequests.noteOnNewStats) }
-        if !result.conflicts.isEmpty {
-            let paths = result.conflicts.prefix(20).map(\.description).joined(separator: "\n  ")
-            throw LauncherError(
-                "\(result.conflicts.count.counted("znode")) stayed, because others changed them "
-                    + "meanwhile. The same command with --plan shows the difference:\n  \(paths)")
-        }
-        guard let queue else { return }
-        throw LauncherError(
-            "the children of \(queue.path) are back, but new ones would come before them. Let the "
-                + "consumers take them before the producers start, or restore the whole ensemble, "
-                + "which keeps all counters")
     }
 }

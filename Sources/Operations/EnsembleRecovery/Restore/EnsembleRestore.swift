@@ -21,7 +21,7 @@ package struct EnsembleRestore {
     package var allowsOtherEnsemble = false
 
     private let home: EnsembleHome
-    private let output: RecoveryOutput
+    let output: RecoveryOutput
     private let findEnsemble: () throws -> ManagedEnsemble
 
     package init(
@@ -99,7 +99,7 @@ package struct EnsembleRestore {
     }
 
     /// Finds the files that lead to the moment.
-    package func findSource() throws -> RestoreSource {
+    func findSource() throws -> RestoreSource {
         do {
             let source =
                 try data.map { try RestoreSource($0, to: moment, output) }
@@ -113,7 +113,7 @@ package struct EnsembleRestore {
     }
 
     /// Refuses the data of another ensemble for one that has data, unless the user has allowed it.
-    package func requireConsent(_ source: RestoreSource, _ folder: EnsembleFolder) throws {
+    func requireConsent(_ source: RestoreSource, _ folder: EnsembleFolder) throws {
         guard source.isForeign(to: folder), !allowsOtherEnsemble else { return }
         let text =
             "\(source.name) belongs to another ensemble, \(source.ensemble ?? ""), and "
@@ -141,7 +141,7 @@ package struct EnsembleRestore {
     /// Says what the ensemble would lose, and refuses what the user has not allowed.
     private func review(_ source: RestoreSource, for found: ManagedEnsemble) throws {
         if !isOnlyPlanned { try found.folder.requireRecovered() }
-        output.show(Message(source.heading(target: found.folder.title)))
+        output.show(source.heading(target: found.folder.title))
         let isForeign = source.isForeign(to: found.folder)
         var later = LaterWrites()
         // The zxids of two ensembles have nothing to do with each other.
@@ -158,5 +158,5 @@ package struct EnsembleRestore {
 
 extension EnsembleFolder {
     /// The ensemble with its identity, which tells two of one name apart.
-    package var title: String { "ensemble \(identity ?? name)" }
+    var title: String { "ensemble \(identity ?? name)" }
 }

@@ -1,7 +1,7 @@
 import AviaryRecords
 import Backups
-package import DataHistory
-package import Ensembles
+import DataHistory
+import Ensembles
 import Formats
 import Messages
 import ServerHosts
@@ -9,12 +9,12 @@ import Specs
 import Storage
 
 /// The files from which `aviary restore` reads, and their way to a moment.
-package struct RestoreSource {
+struct RestoreSource {
     /// The path, or the server, as the user knows it.
     let name: String
     /// The identity of the ensemble that has written the files; nil if they do not name it.
     let ensemble: String?
-    package private(set) var restoration: Restoration
+    private(set) var restoration: Restoration
     private var notes: [Message] = []
 
     /// Reads a backup, a data directory, a configuration, or one file.
@@ -85,19 +85,19 @@ package struct RestoreSource {
     }
 
     /// Whether the files are known to be those of another ensemble.
-    package func isForeign(to folder: EnsembleFolder) -> Bool {
+    func isForeign(to folder: EnsembleFolder) -> Bool {
         guard let ensemble, let own = folder.identity else { return false }
         return ensemble != own && !folder.formerIdentities.contains(ensemble)
     }
 
     /// Returns the line that names both ensembles.
-    package func heading(target: String) -> String {
+    func heading(target: String) -> Message {
         let owner = ensemble.map { "ensemble \($0)" } ?? "the files do not name their ensemble"
         return "From \(name) (\(owner)) to \(target)."
     }
 
     /// What the user must know of a history that is not exactly that of a moment.
-    package var partialWarning: String? {
+    var partialWarning: String? {
         restoration.partlyThrough.map { end in
             "A part of the later ones, up to \(end), stays: the snapshot has them, and the log is "
                 + "damaged or missing. Of a write to several znodes, some may be missing."
