@@ -2,6 +2,7 @@
 
 package import Specs
 internal import Storage
+import SystemCalls
 
 extension SSHHost {
     package func inspect(_ path: String, measuresSpeed: Bool) -> DirectoryFacts {

@@ -15,7 +15,7 @@ extension ReplaceableServer {
         try dependants.remember()
         do { try exchange(in: takeover, for: product) } catch {
             do { try dependants.restart() } catch let other {
-                throw LauncherError("\(error.description). \(other)")
+                throw LauncherError("\(error). \(other.description)")
             }
             throw error
         }
@@ -60,7 +60,7 @@ extension ReplaceableServer {
             guard let former else { throw takingBack(takeover, after: error) }
             program.putBack()
             try takeover.start(former, after: former)
-            throw LauncherError("\(error.description). \(outcome(isBack(takeover)))")
+            throw error.adding(". \(outcome(isBack(takeover)))")
         }
         program.removeOthers()
     }
