@@ -299,7 +299,7 @@ let package = Package(
                 "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory", "EnsembleDoctor",
                 "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults", "Formats",
                 "GuardedCommands", "InteractiveShell", "Manifests", "Messages", "Reconciler",
-                "Runtimes", "Salvage", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
+                "Runtimes", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
                 "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover", "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
@@ -395,7 +395,7 @@ let package = Package(
             "Operations/BackupsTests",
             [
                 "AviaryJute", "AviaryRecords", "Backups", "DataHistory", "ServerDriver",
-                "ServerHosts", "ServerProbes", "Simulation", "Specs", "Storage",
+                "ServerHosts", "ServerProbes", "Simulation", "Specs", "Storage", "SystemCalls",
             ]),
         tests(
             "Operations/OperationsTests",
