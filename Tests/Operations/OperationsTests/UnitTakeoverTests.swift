@@ -1,6 +1,7 @@
 import Foundation
 import Messages
 import Specs
+import SystemCalls
 import Testing
 
 @testable import ServerHosts
