@@ -5,6 +5,7 @@ import Reconciler
 import Runtimes
 import Specs
 import Storage
+import SystemCalls
 
 /// The desired state of a change, from a spec, a plan file, or an interrupted change.
 struct DesiredStateSource {

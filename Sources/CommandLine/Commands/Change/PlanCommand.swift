@@ -6,6 +6,7 @@ import Runtimes
 import ServerHosts
 import Specs
 import Storage
+import SystemCalls
 
 /// The subcommand `aviary plan [SPEC]`.
 struct PlanCommand: AsyncParsableCommand {
