@@ -7,8 +7,11 @@ import Testing
 
 @testable import Commands
 
-/// Folders whose texts go into files: manifests, and marks in crontabs.
-private let generators = ["Operations/Manifests/", "Operations/Takeover/OldStarts/"]
+/// Code that writes for programs: manifests, marks in crontabs, a plan's header, a health check.
+private let generators = [
+    "Operations/Manifests/", "Operations/Takeover/OldStarts/", "Launcher/Runtimes/ChangePlanFile",
+    "Launcher/ServerHosts/Docker/DockerHost",
+]
 
 /// The code of the sources without comments, by path; literals that continue in the next line are joined.
 private let sources: [String: String] = {

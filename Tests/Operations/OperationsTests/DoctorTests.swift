@@ -372,6 +372,6 @@ func `names that this machine cannot know are no finding before the start`(
     // If the same servers were processes of this machine, their names would not resolve.
     spec.runtime = .process
     #expect(try await codes().contains("name-unknown"))
-    #expect(DockerHost.shared.addresses(of: "orders-1") == [])
+    #expect(DockerHost().addresses(of: "orders-1") == [])
     #expect(ProcessHost.shared.addresses(of: "orders-1.nosuch.invalid") == nil)
 }
