@@ -32,6 +32,11 @@ package enum JSONValue: Equatable, Sendable {
     /// Creates a number, or null for nil.
     package init(_ number: Double?) { self = number.map(JSONValue.decimal) ?? .null }
 
+    /// Creates an object with these fields, in their order.
+    package static func fields(_ pairs: KeyValuePairs<String, JSONValue>) -> JSONValue {
+        .object(pairs.map { Field($0.key, $0.value) })
+    }
+
     /// Creates a whole number from any integer type.
     package static func number(_ value: some BinaryInteger) -> JSONValue {
         .integer(Int(truncatingIfNeeded: value))

@@ -5,8 +5,6 @@ import Formats
 import GuardedCommands
 import Messages
 import ServerDriver
-import ServerProbes
-import Specs
 import SystemCalls
 
 /// The `aviary` program, with one subcommand for each command.

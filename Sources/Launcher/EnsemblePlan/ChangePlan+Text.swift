@@ -1,5 +1,3 @@
-import AviaryRecords
-import Configuration
 package import Formats
 
 // The formats of a plan: text for people, and JSON.
@@ -36,35 +34,23 @@ extension ChangePlan {
     /// Returns the plan as JSON; Documentation/CHANGE.md lists the fields.
     package func json(ensemble: String) -> JSONValue {
         let steps = entries.map { entry in
-            JSONValue.object([
-                JSONValue.Field("step", .string(entry.step.name)),
-                JSONValue.Field("server", JSONValue(entry.step.server?.number)),
-                JSONValue.Field("text", .string(entry.step.text)),
-                JSONValue.Field("reasons", .list(entry.reasons.map(\.json))),
-                JSONValue.Field(
-                    "margin",
-                    .object([
-                        JSONValue.Field("count", .integer(entry.margin.count)),
-                        JSONValue.Field("needed", .integer(entry.margin.needed)),
-                        JSONValue.Field("synced", .integer(entry.margin.synced)),
-                        JSONValue.Field("mayFail", JSONValue(entry.margin.mayFail)),
-                    ])),
+            JSONValue.fields([
+                "step": .string(entry.step.name), "server": JSONValue(entry.step.server?.number),
+                "text": .string(entry.step.text), "reasons": .list(entry.reasons.map(\.json)),
+                "margin": .fields([
+                    "count": .integer(entry.margin.count), "needed": .integer(entry.margin.needed),
+                    "synced": .integer(entry.margin.synced),
+                    "mayFail": JSONValue(entry.margin.mayFail),
+                ]),
             ])
         }
-        return .object([
-            JSONValue.Field("ensemble", .string(ensemble)),
-            JSONValue.Field("madeFor", .string(ChangePlan.hexadecimal(madeFor))),
-            JSONValue.Field("leader", JSONValue(leader?.number)),
-            JSONValue.Field("changes", .bool(!entries.isEmpty)),
-            JSONValue.Field("steps", .list(steps)),
-            JSONValue.Field(
-                "obstacle",
-                obstacle.map {
-                    .object([
-                        JSONValue.Field("reason", .string($0.reason)),
-                        JSONValue.Field("advice", .string($0.advice.plainText)),
-                    ])
-                } ?? .null),
+        return .fields([
+            "ensemble": .string(ensemble), "madeFor": .string(ChangePlan.hexadecimal(madeFor)),
+            "leader": JSONValue(leader?.number), "changes": .bool(!entries.isEmpty),
+            "steps": .list(steps),
+            "obstacle": obstacle.map {
+                .fields(["reason": .string($0.reason), "advice": .string($0.advice.plainText)])
+            } ?? .null,
         ])
     }
 

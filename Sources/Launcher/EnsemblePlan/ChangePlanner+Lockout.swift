@@ -1,4 +1,3 @@
-internal import AviaryRecords
 package import Messages
 
 // Changes while the servers give the launcher no session. The launcher can still start and stop

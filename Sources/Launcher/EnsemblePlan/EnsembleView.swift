@@ -1,4 +1,3 @@
-internal import AviaryJute
 package import AviaryRecords
 
 /// The state of one server as observed at a moment.

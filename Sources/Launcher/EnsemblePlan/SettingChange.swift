@@ -34,10 +34,9 @@ package struct SettingChange: Equatable, Sendable {
 
     /// The change as JSON, without secret values.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("key", .string(key)),
-            JSONValue.Field("old", isSecret ? .null : JSONValue(old)),
-            JSONValue.Field("new", isSecret ? .null : JSONValue(new)),
+        .fields([
+            "key": .string(key), "old": isSecret ? .null : JSONValue(old),
+            "new": isSecret ? .null : JSONValue(new),
         ])
     }
 }

@@ -1,14 +1,11 @@
 // Abandons a change: the current state becomes the desired state. Running servers are not touched.
 
 internal import AviaryClient
-internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
 internal import EnsemblePlan
 internal import Ensembles
 internal import ServerHosts
 package import Specs
-internal import Storage
 
 /// The result of an abandoned change.
 package struct ChangeAbandonment: Equatable, Sendable {

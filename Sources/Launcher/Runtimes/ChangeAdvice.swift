@@ -1,16 +1,10 @@
 // The words for a change that has failed.
 
 import AviaryClient
-import AviaryJute
 import AviaryRecords
-import Configuration
 import EnsemblePlan
-import Ensembles
 import Messages
 import Reconciler
-import ServerHosts
-import Specs
-import Storage
 
 /// What the user can type after a failure; that depends on who runs the servers.
 protocol ChangeAdvice {

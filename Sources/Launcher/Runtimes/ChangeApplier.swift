@@ -1,16 +1,10 @@
 // Runs the reconciler on real servers until a change is done, beside a test client.
 
-import AviaryClient
-import AviaryJute
 import AviaryRecords
-import Configuration
 package import EnsemblePlan
-import Ensembles
 import Messages
 package import Reconciler
-import ServerHosts
 package import Specs
-import Storage
 
 /// One change of a running ensemble, as `plan`, `apply`, `scale`, `roll` and others make it.
 ///

@@ -1,8 +1,5 @@
 // The result of a change as text for people.
 
-import Formats
-internal import Specs
-
 extension ProbeReport {
     /// The measurements of the test client in one line.
     ///

@@ -1,15 +1,9 @@
 // The one switch that makes the runtime of a change.
 
 import AviaryClient
-import AviaryJute
-import AviaryRecords
-import Configuration
-import EnsemblePlan
 package import Ensembles
 import Reconciler
-import ServerHosts
 import Specs
-import Storage
 
 /// A real runtime with all that a change needs beside it: a store, sessions, a lock and advice.
 protocol ChangeRuntime: ServerRuntime, ChangeAdvice {

@@ -1,14 +1,8 @@
 // A test client that writes during a change and measures what clients experience.
 
 internal import AviaryClient
-internal import AviaryJute
-internal import AviaryRecords
 internal import EnsemblePlan
 internal import Ensembles
-import Formats
-import Reconciler
-internal import ServerProbes
-internal import Specs
 internal import Synchronization
 import SystemCalls
 

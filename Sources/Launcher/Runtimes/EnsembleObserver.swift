@@ -1,6 +1,5 @@
 // Observes the files, the processes, and the answers of the servers.
 
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import EnsemblePlan
@@ -8,7 +7,6 @@ internal import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 internal import Specs
-internal import Storage
 
 /// Observes the servers of an ensemble that the launcher runs, and changes nothing.
 struct EnsembleObserver {

@@ -3,7 +3,6 @@
 internal import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
 internal import EnsemblePlan
 internal import Ensembles
 import Reconciler

@@ -1,12 +1,10 @@
 // A rolling restart of servers that another tool has started, and which of them are left.
 
-import AviaryJute
 package import AviaryRecords
 internal import EnsemblePlan
 package import Ensembles
 package import Messages
 import Reconciler
-import ServerHosts
 package import ServerProbes
 package import Specs
 import SystemCalls

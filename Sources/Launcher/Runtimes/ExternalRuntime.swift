@@ -2,9 +2,7 @@
 // supervisor.
 
 internal import AviaryClient
-internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
 internal import EnsemblePlan
 internal import Ensembles
 import Messages

@@ -1,16 +1,12 @@
 // The record and the desired spec of a change, in the folder of the ensemble.
 
-import AviaryClient
-import AviaryJute
 import AviaryRecords
-import Configuration
 import EnsemblePlan
 import Ensembles
 import Messages
 import Reconciler
 import ServerHosts
 import Specs
-import Storage
 
 /// The store of an ensemble that the launcher runs.
 final class FolderStore: EnsembleStore {

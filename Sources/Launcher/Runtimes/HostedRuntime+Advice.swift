@@ -1,15 +1,9 @@
 // What the user can type if a change of the launcher's own servers fails.
 
-import AviaryClient
-import AviaryJute
 import AviaryRecords
-import Configuration
 import EnsemblePlan
-import Ensembles
 import Messages
 import ServerHosts
-import Specs
-import Storage
 
 extension HostedRuntime: ChangeAdvice {
     var status: Message { "\(run: .status)" }

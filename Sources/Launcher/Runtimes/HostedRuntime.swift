@@ -1,9 +1,7 @@
 // The runtimes process, docker and ssh. Their differences are behind `ServerHost`.
 
 import AviaryClient
-import AviaryJute
 import AviaryRecords
-import Configuration
 import EnsemblePlan
 import Ensembles
 import Messages

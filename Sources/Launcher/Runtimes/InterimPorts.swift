@@ -1,5 +1,3 @@
-internal import Ensembles
-internal import AviaryJute
 internal import AviaryRecords
 internal import Specs
 

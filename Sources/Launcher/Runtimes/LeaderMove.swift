@@ -1,16 +1,11 @@
 // Moves leadership to a named server, with a pause as short as possible.
 
-internal import AviaryClient
-internal import AviaryJute
 internal import AviaryRecords
 internal import EnsemblePlan
 import Ensembles
 import Messages
 package import Reconciler
-import ServerHosts
-internal import ServerProbes
 package import Specs
-import SystemCalls
 
 /// The result of a leader move.
 package struct LeaderMoveReport: Sendable {

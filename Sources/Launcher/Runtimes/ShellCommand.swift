@@ -1,7 +1,6 @@
 // Runs a command that the user has named in a shell.
 
 internal import ServerHosts
-internal import ServerProbes
 import SystemCalls
 
 /// Runs commands with `/bin/sh`.

@@ -1,14 +1,7 @@
-import AviaryClient
-import AviaryJute
-import AviaryRecords
-import Configuration
-import EnsemblePlan
 package import Ensembles
 package import Messages
 package import Reconciler
 import ServerHosts
-import Specs
-import Storage
 import SystemCalls
 
 /// An ensemble of this launcher, as a supervisor sees it.

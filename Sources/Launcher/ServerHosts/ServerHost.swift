@@ -1,7 +1,6 @@
 // Where the files and the process of a server are: on this machine, in a container, or on another
 // host. `Hosts` has the one switch that chooses.
 
-import Configuration
 import Dispatch
 package import Messages
 package import ServerProbes

@@ -3,8 +3,6 @@
 // If all hosts of an ensemble are this machine, it serves only this machine, unless its spec says
 // otherwise. An ensemble that is older than the key `listen` keeps listening at all its addresses.
 
-import AviaryJute
-import AviaryRecords
 import Configuration
 
 extension EnsembleSpec {

@@ -1,6 +1,5 @@
 // Writes a spec as text, which SpecParser can read again.
 
-import EnsemblePlan
 package import Formats
 
 extension EnsembleSpec {
@@ -26,7 +25,7 @@ extension EnsembleSpec {
         ]
         if let image {
             fields.append(
-                JSONValue.Field("docker", .object([JSONValue.Field("image", .string(image))])))
+                JSONValue.Field("docker", .fields(["image": .string(image)])))
         }
         if let ssh { fields.append(JSONValue.Field("ssh", SpecText.json(ssh))) }
         if let listen { fields.append(JSONValue.Field("listen", .string(listen))) }

@@ -2,8 +2,6 @@ package import AviaryRecords
 internal import DataHistory
 package import Messages
 package import ServerHosts
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

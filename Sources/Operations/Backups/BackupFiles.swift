@@ -3,7 +3,6 @@ internal import DataHistory
 import Formats
 import Messages
 internal import ServerHosts
-internal import Specs
 package import Storage
 
 /// The files that a backup writes: the parts of the history, and what its observer starts from.

@@ -1,6 +1,5 @@
 import Formats
 internal import ServerHosts
-internal import Specs
 package import Storage
 
 /// The options with which a backup was started, so that the doctor can propose the same ones.

@@ -1,9 +1,7 @@
-internal import AviaryRecords
 internal import Configuration
 package import Ensembles
 internal import Messages
 internal import ServerHosts
-internal import ServerProbes
 internal import SpecImport
 package import Specs
 internal import Storage

@@ -1,7 +1,6 @@
 // Which ensemble a backup belongs to, and how it is.
 
 package import AviaryRecords
-internal import DataHistory
 internal import Storage
 
 extension BackupStatus {

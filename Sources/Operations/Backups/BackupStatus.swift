@@ -1,8 +1,5 @@
 internal import DataHistory
-import EnsemblePlan
 package import Formats
-internal import ServerHosts
-internal import ServerProbes
 internal import Storage
 import SystemCalls
 
@@ -77,15 +74,11 @@ package struct BackupStatus: Equatable, Sendable {
 
     /// The content of the file.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("ensemble", .string(ensemble)),
-            JSONValue.Field("writtenMs", .integer(Int(written))),
-            JSONValue.Field("completeMs", JSONValue(complete.map { Int($0) })),
-            JSONValue.Field("zxid", .string(zxid)),
-            JSONValue.Field("sinceMs", JSONValue(since.map { Int($0) })),
-            JSONValue.Field("problem", JSONValue(problem)),
-            JSONValue.Field("command", JSONValue(command)),
-            JSONValue.Field("ended", .bool(isOver)),
+        .fields([
+            "ensemble": .string(ensemble), "writtenMs": .integer(Int(written)),
+            "completeMs": JSONValue(complete.map { Int($0) }), "zxid": .string(zxid),
+            "sinceMs": JSONValue(since.map { Int($0) }), "problem": JSONValue(problem),
+            "command": JSONValue(command), "ended": .bool(isOver),
         ])
     }
 

@@ -1,4 +1,3 @@
-internal import EnsemblePlan
 import Formats
 internal import ServerProbes
 package import Storage

@@ -1,10 +1,7 @@
-internal import AviaryRecords
 internal import Dispatch
 import Messages
 internal import ServerDriver
 internal import ServerHosts
-internal import ServerProbes
-internal import Specs
 internal import Synchronization
 import SystemCalls
 

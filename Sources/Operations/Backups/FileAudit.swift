@@ -1,7 +1,6 @@
 package import AviaryRecords
 package import DataHistory
 package import Storage
-internal import Tree
 
 /// Reads finished files of a backup once, to find damage while the ensemble can still replace them.
 package struct FileAudit: Sendable {

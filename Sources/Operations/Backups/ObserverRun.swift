@@ -1,6 +1,5 @@
 internal import ServerDriver
 internal import Dispatch
-internal import ServerCore
 internal import Storage
 internal import Synchronization
 

@@ -1,5 +1,3 @@
-internal import ServerDriver
-internal import ServerProbes
 import SystemCalls
 
 /// Runs the observer of a backup for another process, which is at the other end of this one's input and

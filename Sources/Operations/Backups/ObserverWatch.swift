@@ -1,4 +1,3 @@
-internal import AviaryRecords
 package import ServerDriver
 
 /// Decides what a backup does about its observer: what the user is told, when the members are read

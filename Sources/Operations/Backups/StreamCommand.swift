@@ -1,5 +1,3 @@
-internal import ServerHosts
-internal import ServerProbes
 import SystemCalls
 
 /// A command of the user that reads a stream from its standard input.

@@ -1,8 +1,5 @@
-internal import AviaryRecords
 internal import DataHistory
 internal import Dispatch
-internal import ServerHosts
-internal import ServerProbes
 internal import Storage
 internal import Synchronization
 import SystemCalls

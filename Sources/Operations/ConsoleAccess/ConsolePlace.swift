@@ -2,7 +2,6 @@ import Configuration
 package import Ensembles
 import ServerHosts
 import ServerProbes
-import Specs
 
 /// The console of an ensemble: the page that one of its servers shows.
 package struct ConsolePlace {

@@ -1,7 +1,6 @@
 package import Ensembles
 import Messages
 import ServerHosts
-import ServerProbes
 import Specs
 import SystemCalls
 

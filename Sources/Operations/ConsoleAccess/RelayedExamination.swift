@@ -3,8 +3,6 @@ import EnsembleDoctor
 import Ensembles
 import ServerDriver
 import ServerHosts
-import ServerProbes
-import Specs
 import Synchronization
 import SystemCalls
 

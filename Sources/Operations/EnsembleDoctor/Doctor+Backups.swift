@@ -1,8 +1,6 @@
 // Whether an earlier moment of the ensemble can be brought back.
 
-internal import EnsemblePlan
 import Messages
-internal import ServerHosts
 
 /// What this machine knows of the backups of an ensemble.
 package enum BackupFact: Equatable, Sendable {

@@ -2,7 +2,6 @@
 
 import Messages
 internal import ServerHosts
-internal import Specs
 
 extension Doctor {
     /// With a larger difference, the merged logs of several hosts are in the wrong order.

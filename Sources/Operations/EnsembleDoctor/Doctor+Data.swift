@@ -1,9 +1,7 @@
 // Checks of a server's data: directories, snapshots, epochs, and the disk.
 
-internal import EnsemblePlan
 import Messages
 internal import ServerHosts
-internal import Specs
 
 extension Doctor {
     /// With less free space, the disk is full soon.

@@ -2,7 +2,6 @@ internal import AviaryRecords
 internal import Configuration
 import Messages
 internal import ServerHosts
-internal import Specs
 
 // Checks of the files that a server starts from: zoo.cfg, the member list, and myid.
 

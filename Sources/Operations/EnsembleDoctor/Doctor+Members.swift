@@ -1,6 +1,5 @@
 internal import AviaryRecords
 internal import Configuration
-internal import EnsemblePlan
 import Messages
 internal import ServerHosts
 internal import Specs

@@ -1,7 +1,6 @@
 internal import AviaryRecords
 import Messages
 internal import ServerHosts
-internal import Specs
 internal import Storage
 
 // Checks which server owns the data in a directory. The server makes the same check, and refuses to

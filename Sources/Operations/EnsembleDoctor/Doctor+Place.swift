@@ -1,10 +1,6 @@
-internal import AviaryRecords
-internal import EnsemblePlan
-internal import Ensembles
 import Messages
 internal import ServerHosts
 internal import ServerProbes
-internal import Specs
 
 // Checks of a server's host, its ports, and its process.
 

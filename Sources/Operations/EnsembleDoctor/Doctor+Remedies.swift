@@ -1,6 +1,5 @@
 // The commands that repair a finding.
 
-internal import EnsemblePlan
 internal import Formats
 internal import Messages
 internal import ServerHosts

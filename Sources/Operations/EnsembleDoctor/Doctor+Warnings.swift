@@ -1,6 +1,5 @@
 internal import AviaryRecords
 internal import Configuration
-internal import EnsemblePlan
 internal import Ensembles
 import Messages
 internal import ServerHosts

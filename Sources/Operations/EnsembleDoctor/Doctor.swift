@@ -1,6 +1,5 @@
 import Messages
 internal import ServerHosts
-internal import Specs
 
 /// Finds the problems of an ensemble: it takes facts and returns findings.
 ///

@@ -1,9 +1,6 @@
 internal import Ensembles
 package import AviaryRecords
-import Configuration
-import EnsemblePlan
 package import ServerHosts
-import Storage
 
 /// The state of an ensemble.
 package struct DoctorFacts: Equatable, Sendable {

@@ -2,7 +2,6 @@
 
 internal import Ensembles
 internal import ServerHosts
-internal import Specs
 internal import Storage
 import SystemCalls
 

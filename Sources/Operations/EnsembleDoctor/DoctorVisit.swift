@@ -1,11 +1,8 @@
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
-internal import EnsemblePlan
 import Ensembles
 internal import ServerHosts
 internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -1,4 +1,3 @@
-import EnsemblePlan
 package import Formats
 package import Messages
 
@@ -61,12 +60,10 @@ package struct Finding: Equatable, Sendable {
 
     /// The finding as JSON; Documentation/LAUNCHER.md lists the fields.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("code", .string(code)),
-            JSONValue.Field("severity", .string(severity.rawValue)),
-            JSONValue.Field("server", JSONValue(server)), JSONValue.Field("text", .string(text)),
-            JSONValue.Field("remedy", .string(remedy.plainText)),
-            JSONValue.Field("canFix", .bool(repair != nil)),
+        .fields([
+            "code": .string(code), "severity": .string(severity.rawValue),
+            "server": JSONValue(server), "text": .string(text), "remedy": .string(remedy.plainText),
+            "canFix": .bool(repair != nil),
         ])
     }
 }

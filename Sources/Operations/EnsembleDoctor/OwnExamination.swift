@@ -1,6 +1,5 @@
 package import Ensembles
 package import ServerDriver
-import ServerHosts
 package import Specs
 import SystemCalls
 

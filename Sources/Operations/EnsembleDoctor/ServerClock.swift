@@ -4,7 +4,6 @@ internal import AviaryClient
 internal import AviaryRecords
 internal import ServerHosts
 internal import ServerProbes
-internal import Specs
 import SystemCalls
 
 /// Reads a server's clock from its answers.

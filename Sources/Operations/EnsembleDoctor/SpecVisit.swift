@@ -1,11 +1,9 @@
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 import Ensembles
 internal import ServerHosts
 internal import ServerProbes
 package import Specs
-internal import Storage
 import SystemCalls
 
 /// Collects the facts about servers that a spec describes: before they start, or if another tool

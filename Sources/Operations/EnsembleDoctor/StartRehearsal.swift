@@ -6,7 +6,6 @@
 
 internal import Configuration
 internal import ServerHosts
-internal import Specs
 internal import Storage
 import SystemCalls
 

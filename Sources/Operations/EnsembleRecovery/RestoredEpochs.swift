@@ -2,7 +2,6 @@ internal import AviaryRecords
 internal import Ensembles
 internal import Messages
 internal import ServerHosts
-internal import Specs
 internal import Storage
 
 /// Remembers the restores of this machine whose epochs are ahead of the clock.

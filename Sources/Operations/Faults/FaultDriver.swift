@@ -1,7 +1,6 @@
 import Ensembles
 import Messages
 import ServerHosts
-import Specs
 import Storage
 import SystemCalls
 

@@ -2,7 +2,6 @@ import Ensembles
 package import GuardedCommands
 import Messages
 import ServerHosts
-import Specs
 import Storage
 import SystemCalls
 

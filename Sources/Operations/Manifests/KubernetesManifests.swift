@@ -1,7 +1,6 @@
 // An ensemble as a stateful set. A pod learns the id of its server from its ordinal. A deployment
 // changes the members (KubernetesMembers); a probe never does.
 
-internal import AviaryJute
 import Configuration
 internal import ContainerImage
 internal import Ensembles

@@ -1,4 +1,3 @@
-internal import EnsemblePlan
 internal import Ensembles
 import Formats
 

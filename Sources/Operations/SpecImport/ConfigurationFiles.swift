@@ -4,7 +4,6 @@ internal import AviaryRecords
 internal import Configuration
 import Formats
 import Messages
-internal import Specs
 internal import Storage
 
 extension EnsembleImport {

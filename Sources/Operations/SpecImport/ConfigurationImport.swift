@@ -1,9 +1,7 @@
 // Makes a spec from zoo.cfg files, on the servers or copied from them.
 
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
-internal import EnsemblePlan
 import Messages
 internal import Specs
 internal import Storage

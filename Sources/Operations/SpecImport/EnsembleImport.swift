@@ -1,9 +1,7 @@
 // Makes a spec of an existing ensemble, from its running servers or from their files.
 
 package import AviaryClient
-internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
 package import Messages
 package import Specs
 

@@ -4,8 +4,6 @@
 internal import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
-internal import EnsemblePlan
 import Messages
 internal import ServerProbes
 internal import Specs

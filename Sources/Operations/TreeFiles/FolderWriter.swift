@@ -1,7 +1,6 @@
 internal import AviaryRecords
 import Messages
 internal import ServerHosts
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -1,9 +1,6 @@
-internal import AviaryClient
-internal import AviaryJute
 package import AviaryRecords
 package import DataHistory
 import Messages
-internal import Specs
 
 /// Brings a znode of a running ensemble, and all below it, back to an earlier state.
 ///

@@ -1,6 +1,4 @@
-internal import AviaryJute
 package import AviaryRecords
-import EnsemblePlan
 package import Formats
 
 /// A difference between a folder and an ensemble, as what an import does about it.
@@ -34,10 +32,7 @@ package struct TreeChange: Equatable, Sendable {
 
     /// The change as JSON.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("change", .string(kind.rawValue)),
-            JSONValue.Field("path", .string(path.description)),
-        ])
+        .fields(["change": .string(kind.rawValue), "path": .string(path.description)])
     }
 }
 

@@ -1,8 +1,6 @@
-internal import AviaryClient
 internal import AviaryJute
 package import AviaryRecords
 import Messages
-internal import Specs
 
 /// Writes a znode and all znodes below it as files.
 package struct TreeExport: Sendable {

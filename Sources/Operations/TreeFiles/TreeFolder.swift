@@ -12,7 +12,6 @@
 package import AviaryJute
 package import AviaryRecords
 import Messages
-internal import Specs
 internal import Storage
 
 /// The names of the files that are about the znode of their directory.

@@ -2,7 +2,6 @@ internal import AviaryClient
 internal import AviaryJute
 package import AviaryRecords
 import Messages
-internal import Specs
 
 /// Compares a folder with a znode and all znodes below it, and makes them equal.
 ///

@@ -2,7 +2,6 @@ package import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
 import Messages
-internal import Specs
 
 /// A znode as the ensemble has it.
 struct ZnodeFound: Sendable {

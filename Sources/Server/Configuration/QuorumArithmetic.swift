@@ -97,13 +97,10 @@ package struct QuorumArithmetic: Equatable, Sendable {
 
     /// The numbers as JSON.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("count", .integer(count)), JSONValue.Field("needed", .integer(needed)),
-            JSONValue.Field("serving", .integer(serving)),
-            JSONValue.Field("mayFail", JSONValue(mayFail)),
-            JSONValue.Field("missing", .integer(missing)),
-            JSONValue.Field("hierarchical", .bool(isHierarchical)),
-            JSONValue.Field("text", .string(text)),
+        .fields([
+            "count": .integer(count), "needed": .integer(needed), "serving": .integer(serving),
+            "mayFail": JSONValue(mayFail), "missing": .integer(missing),
+            "hierarchical": .bool(isHierarchical), "text": .string(text),
         ])
     }
 }

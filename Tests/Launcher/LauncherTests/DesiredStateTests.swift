@@ -65,9 +65,7 @@ private var elsewhere: EnsembleSpec {
 
 @Test func `a new server uses the binary that most of the others use`() throws {
     var spec = EnsembleSpec.local(name: "made", count: 3)
-    #expect(spec.mixtureOfBinaries == nil)
     for place in [1, 2] { spec.servers[place].binary = "/new" }
-    #expect(spec.mixtureOfBinaries == "servers 2, 3: /new; server 1: the launcher's own program")
     var wanted = DesiredState(spec, replacing: spec, formerIDs: []) { _ in true }
     try wanted.add(1, isObserver: true)
     #expect(wanted.spec.servers.last?.binary == "/new")

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Backups
-import Ensembles
 import Formats
 import GuardedCommands
 import Messages

@@ -1,7 +1,5 @@
 import ArgumentParser
 import Backups
-import Ensembles
-import Specs
 
 /// The options that name the ensemble of a backup.
 struct BackupSourceOptions: ParsableArguments {

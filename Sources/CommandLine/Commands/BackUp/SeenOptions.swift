@@ -1,8 +1,6 @@
 import ArgumentParser
 import AviaryRecords
 import DataHistory
-import Ensembles
-import Messages
 
 /// The option with which a user names a zxid that the files do not show.
 struct SeenOptions: ParsableArguments {

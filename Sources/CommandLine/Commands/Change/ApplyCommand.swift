@@ -3,7 +3,6 @@ import EnsemblePlan
 import Formats
 import Messages
 import Reconciler
-import Runtimes
 import Specs
 
 /// The subcommand `aviary apply [SPEC|FILE]`.
@@ -73,11 +72,9 @@ struct ApplyCommand: AsyncParsableCommand {
             lines.append(text.plainText)
         }
         options.output.show(
-            .object([
-                JSONValue.Field("ensemble", .string(folder.name)),
-                JSONValue.Field("givenUp", list(result?.givenUp)),
-                JSONValue.Field("kept", list(result?.kept)),
-                JSONValue.Field("strays", .list(strays.map { .integer($0) })),
+            .fields([
+                "ensemble": .string(folder.name), "givenUp": list(result?.givenUp),
+                "kept": list(result?.kept), "strays": .list(strays.map { .integer($0) }),
             ]), lines.joined(separator: "\n"))
     }
 

@@ -5,10 +5,6 @@ import Formats
 import Messages
 import Reconciler
 import Runtimes
-import ServerHosts
-import ServerProbes
-import Specs
-import Storage
 import SystemCalls
 
 /// The options of all commands that change a running ensemble.

@@ -1,11 +1,8 @@
 import ArgumentParser
-import EnsemblePlan
 import Ensembles
-import Formats
 import Messages
 import Reconciler
 import Runtimes
-import Specs
 
 /// The subcommand `aviary leader [move ID]`.
 struct LeaderCommand: ParsableCommand {
@@ -39,10 +36,8 @@ struct LeaderShowCommand: ParsableCommand {
                         ++ "are missing")
             }
             output.show(
-                .object([
-                    JSONValue.Field("ensemble", .string(found.name)),
-                    JSONValue.Field("leader", .integer(leader.id)),
-                ]), String(leader.id))
+                .fields(["ensemble": .string(found.name), "leader": .integer(leader.id)]),
+                String(leader.id))
         }
     }
 }
@@ -126,14 +121,12 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             ? "server \(report.leader) already leads \(name)"
             : "server \(report.leader) leads \(name)\n\(report.probe.summary)"
         options.output.show(
-            .object([
-                JSONValue.Field("ensemble", .string(name)),
-                JSONValue.Field("leader", .integer(report.leader)),
-                JSONValue.Field("changes", .integer(report.changeCount)),
-                JSONValue.Field("writes", .integer(report.probe.writes)),
-                JSONValue.Field("failed", .integer(report.probe.failures)),
-                JSONValue.Field("sessionsLost", .integer(report.probe.sessionsLost)),
-                JSONValue.Field("longestGapMilliseconds", .integer(gap)),
+            .fields([
+                "ensemble": .string(name), "leader": .integer(report.leader),
+                "changes": .integer(report.changeCount), "writes": .integer(report.probe.writes),
+                "failed": .integer(report.probe.failures),
+                "sessionsLost": .integer(report.probe.sessionsLost),
+                "longestGapMilliseconds": .integer(gap),
             ]), text)
     }
 }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Messages
-import Specs
 
 /// A server id, or the spec of servers that aviary does not start.
 ///

@@ -1,11 +1,9 @@
 import ArgumentParser
-import EnsemblePlan
 import Formats
 import Messages
 import Reconciler
 import Runtimes
 import ServerProbes
-import Specs
 import Takeover
 
 /// The subcommand `aviary takeover HOST:PORT,…|ZOO_CFG…|SPEC [--back] [--services | --switch COMMAND]`.

@@ -1,12 +1,5 @@
-import Configuration
 import EnsembleDoctor
-import Ensembles
 import Messages
-import ServerDriver
-import ServerHosts
-import ServerProbes
-import Specs
-import Storage
 
 // Checks the dates of certificates before a change.
 

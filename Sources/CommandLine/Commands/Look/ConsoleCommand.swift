@@ -1,11 +1,8 @@
 import ArgumentParser
 import ConsoleAccess
-import EnsemblePlan
 import Ensembles
 import Messages
-import ServerHosts
 import ServerProbes
-import Specs
 import Storage
 
 /// The subcommand `aviary console [NAME] [--print]`.

@@ -1,6 +1,5 @@
 import ArgumentParser
 import EnsembleDoctor
-import Ensembles
 import SpecImport
 
 /// The subcommand `aviary doctor [--fix] [--json]`.

@@ -1,7 +1,5 @@
 import ArgumentParser
 import EnsembleDoctor
-import EnsemblePlan
-import Formats
 import Messages
 
 /// The text that shows findings to people.

@@ -3,7 +3,6 @@ import AviaryClient
 import ContainerImage
 import InteractiveShell
 import ServerProbes
-import Specs
 
 /// The subcommand `aviary health --live|--ready`, for probes that run without a shell.
 struct HealthCommand: ParsableCommand {

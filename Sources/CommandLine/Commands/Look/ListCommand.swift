@@ -1,10 +1,8 @@
 import ArgumentParser
-import EnsemblePlan
 import Ensembles
 import Formats
 import Messages
 import ServerHosts
-import Specs
 
 /// The subcommand `aviary ls`.
 struct ListCommand: ParsableCommand {
@@ -39,12 +37,10 @@ struct ListCommand: ParsableCommand {
                     "\(running) of \(spec.servers.count) running", folder.path,
                 ])
                 values.append(
-                    .object([
-                        JSONValue.Field("ensemble", .string(name)),
-                        JSONValue.Field("current", .bool(isCurrent)),
-                        JSONValue.Field("servers", .integer(spec.servers.count)),
-                        JSONValue.Field("running", .integer(running)),
-                        JSONValue.Field("folder", .string(folder.path)),
+                    .fields([
+                        "ensemble": .string(name), "current": .bool(isCurrent),
+                        "servers": .integer(spec.servers.count), "running": .integer(running),
+                        "folder": .string(folder.path),
                     ]))
             }
             if rows.isEmpty { try home.checkOthers(nil) }
@@ -52,10 +48,7 @@ struct ListCommand: ParsableCommand {
                 Program.note("there is no ensemble in \(home.path). To start one: '\(run: .up)'")
                 return
             }
-            let value = JSONValue.object([
-                JSONValue.Field("home", .string(home.path)),
-                JSONValue.Field("ensembles", .list(values)),
-            ])
+            let value = JSONValue.fields(["home": .string(home.path), "ensembles": .list(values)])
             output.show(value, ListCommand.aligned(rows))
         }
     }

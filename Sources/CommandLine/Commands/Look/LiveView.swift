@@ -1,4 +1,3 @@
-import EnsemblePlan
 import Ensembles
 import Formats
 import SystemCalls

@@ -1,8 +1,6 @@
 import ArgumentParser
-import EnsemblePlan
 import Messages
 import ServerHosts
-import Specs
 
 /// The subcommand `aviary logs [-f] [ID…]`.
 struct LogsCommand: ParsableCommand {

@@ -1,5 +1,4 @@
 import ArgumentParser
-import EnsemblePlan
 import Ensembles
 import SpecImport
 

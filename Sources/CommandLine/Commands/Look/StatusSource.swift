@@ -1,6 +1,5 @@
 import ArgumentParser
 import Ensembles
-import ServerProbes
 import Specs
 import SystemCalls
 

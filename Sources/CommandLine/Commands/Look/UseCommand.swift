@@ -1,6 +1,4 @@
 import ArgumentParser
-import EnsemblePlan
-import Formats
 
 /// The subcommand `aviary use NAME`.
 struct UseCommand: ParsableCommand {
@@ -19,10 +17,8 @@ struct UseCommand: ParsableCommand {
             let folder = try home.find(name)
             try home.use(name)
             output.show(
-                .object([
-                    JSONValue.Field("ensemble", .string(name)),
-                    JSONValue.Field("folder", .string(folder.path)),
-                ]), "\(name) is the current ensemble")
+                .fields(["ensemble": .string(name), "folder": .string(folder.path)]),
+                "\(name) is the current ensemble")
         }
     }
 }

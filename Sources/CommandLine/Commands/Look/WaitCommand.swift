@@ -1,9 +1,7 @@
 import ArgumentParser
-import EnsemblePlan
 import Ensembles
 import Formats
 import Messages
-import Specs
 
 /// The subcommand `aviary wait --for ready|leader|synced`.
 struct WaitCommand: ParsableCommand {

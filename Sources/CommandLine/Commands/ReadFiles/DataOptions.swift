@@ -1,11 +1,7 @@
 import ArgumentParser
-import AviaryRecords
-import Configuration
 import DataHistory
-import Ensembles
 import Messages
 import ServerHosts
-import Specs
 import Storage
 
 /// The files of a server that a command reads.

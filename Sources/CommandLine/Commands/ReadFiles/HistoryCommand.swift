@@ -1,8 +1,5 @@
 import ArgumentParser
 import AviaryRecords
-import DataHistory
-import EnsemblePlan
-import Storage
 
 /// The subcommand `aviary history ZNODE [--data PATH] [--from …] [--to …] [--json]`.
 struct HistoryCommand: ParsableCommand {

@@ -1,8 +1,6 @@
 import ArgumentParser
 import AviaryRecords
-import DataHistory
 import Messages
-import Storage
 
 /// The subcommand `aviary log [--data PATH] [--from …] [--to …] [--path ZNODE] [--json]`.
 struct LogCommand: ParsableCommand {

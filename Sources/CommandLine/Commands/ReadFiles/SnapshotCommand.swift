@@ -1,7 +1,6 @@
 import ArgumentParser
 import AviaryRecords
 import DataHistory
-import EnsemblePlan
 import Formats
 import Messages
 import Storage
@@ -67,10 +66,9 @@ struct SnapshotCommand: ParsableCommand {
     private func show(sessionsOf listing: SnapshotListing) {
         for (session, timeout) in listing.sessions.sorted(by: { $0.key < $1.key }) {
             let count = listing.ephemeralCounts[session] ?? 0
-            let json = JSONValue.object([
-                JSONValue.Field("session", .string(session.description)),
-                JSONValue.Field("timeout", .integer(Int(timeout))),
-                JSONValue.Field("ephemerals", .integer(count)),
+            let json = JSONValue.fields([
+                "session": .string(session.description), "timeout": .integer(Int(timeout)),
+                "ephemerals": .integer(count),
             ])
             let line = "\(session)  timeout \(timeout) ms, \(count.counted("ephemeral znode"))"
             Program.showPart(output.json ? json.text : line)

@@ -1,9 +1,6 @@
 import ArgumentParser
-import EnsemblePlan
 import Ensembles
-import Formats
 import Messages
-import Specs
 
 /// The subcommand `aviary down [--purge]`.
 struct DownCommand: ParsableCommand {
@@ -43,10 +40,9 @@ struct DownCommand: ParsableCommand {
             }
             let name = found.folder.name
             output.show(
-                .object([
-                    JSONValue.Field("ensemble", .string(name)),
-                    JSONValue.Field("stopped", .list(stopped.map { .integer($0) })),
-                    JSONValue.Field("purged", .bool(purge)),
+                .fields([
+                    "ensemble": .string(name), "stopped": .list(stopped.map { .integer($0) }),
+                    "purged": .bool(purge),
                 ]),
                 stopped.isEmpty && !purge
                     ? "\(name) was already stopped"

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Specs
 
 /// The subcommand `aviary kill ID…`.
 struct KillCommand: ParsableCommand {

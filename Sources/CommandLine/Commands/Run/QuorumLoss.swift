@@ -1,7 +1,5 @@
-import EnsemblePlan
 import Ensembles
 import Messages
-import Specs
 
 /// The loss of service that a command causes, announced before and with the remedy afterwards.
 struct QuorumLoss {

@@ -1,10 +1,8 @@
 import ConsoleAccess
-import EnsemblePlan
 import Ensembles
 import Formats
 import Messages
 import ServerHosts
-import ServerProbes
 import Specs
 import SystemCalls
 

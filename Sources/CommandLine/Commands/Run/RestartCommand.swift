@@ -1,6 +1,5 @@
 import ArgumentParser
 import Messages
-import Specs
 
 /// The subcommand `aviary restart ID…`.
 struct RestartCommand: ParsableCommand {

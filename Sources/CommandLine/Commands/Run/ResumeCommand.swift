@@ -1,5 +1,4 @@
 import ArgumentParser
-import Specs
 
 /// The subcommand `aviary resume ID…`.
 struct ResumeCommand: ParsableCommand {

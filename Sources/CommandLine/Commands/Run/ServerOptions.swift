@@ -1,10 +1,8 @@
 import ArgumentParser
-import EnsemblePlan
 import Ensembles
 import Formats
 import Messages
 import ServerHosts
-import Specs
 import SystemCalls
 
 /// The servers that a command acts on, and the report of the result.
@@ -65,10 +63,9 @@ struct ServerOptions: ParsableArguments {
         let name = ensemble.folder.name
         if output.json {
             Program.show(
-                JSONValue.object([
-                    JSONValue.Field("ensemble", .string(name)),
-                    JSONValue.Field("did", .string(done)),
-                    JSONValue.Field("servers", .list(changed.map { .integer($0) })),
+                JSONValue.fields([
+                    "ensemble": .string(name), "did": .string(done),
+                    "servers": .list(changed.map { .integer($0) }),
                 ]).text)
             return
         }

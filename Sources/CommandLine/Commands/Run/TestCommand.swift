@@ -1,7 +1,6 @@
 import ArgumentParser
 import Ensembles
 import Faults
-import GuardedCommands
 import Messages
 
 /// The subcommand `aviary test [SPEC] [-n 3] [--chaos SEED] -- COMMAND`.

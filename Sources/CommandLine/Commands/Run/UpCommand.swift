@@ -1,11 +1,9 @@
 import ArgumentParser
 import Configuration
 import EnsembleDoctor
-import EnsemblePlan
 import Ensembles
 import Formats
 import Messages
-import ServerProbes
 import Specs
 import SystemCalls
 

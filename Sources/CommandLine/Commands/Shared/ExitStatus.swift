@@ -1,7 +1,5 @@
 import ArgumentParser
 import Messages
-import Specs
-import Storage
 
 /// The exit codes of the program; Documentation/LAUNCHER.md lists them.
 enum ExitStatus: Int32 {

@@ -1,7 +1,5 @@
 import ArgumentParser
-import Ensembles
 import Messages
-import ServerProbes
 import SystemCalls
 
 /// This program and its terminal.
@@ -34,9 +32,6 @@ enum Program {
                 + "-t proc proc /proc"
         #endif
     }
-
-    /// Whether this user can execute the file at the path.
-    static func isExecutable(_ path: String) -> Bool { Files.may(.execute, path) }
 
     /// Whether standard output is a terminal.
     static var isTerminal: Bool { Descriptor.isTerminal(Descriptor.standardOutput) }

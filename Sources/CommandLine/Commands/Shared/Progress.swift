@@ -1,4 +1,3 @@
-import ServerProbes
 import SystemCalls
 
 /// A progress line on standard error, for work that takes longer than half a second.

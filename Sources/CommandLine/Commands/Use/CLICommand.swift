@@ -4,8 +4,6 @@ import Ensembles
 import InteractiveShell
 import Messages
 import ServerDriver
-import ServerProbes
-import Specs
 import SystemCalls
 
 /// The subcommand `cli`.

@@ -1,11 +1,9 @@
 import ArgumentParser
 import AviaryClient
 import AviaryRecords
-import Ensembles
 import GuardedCommands
 import InteractiveShell
 import Messages
-import Specs
 
 /// The ensemble that a subcommand is a client of, and the user that it is there.
 struct ClientOptions: ParsableArguments, SessionSource {

@@ -1,5 +1,4 @@
 import ArgumentParser
-import AviaryRecipes
 import GuardedCommands
 import Messages
 

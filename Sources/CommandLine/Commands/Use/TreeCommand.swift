@@ -1,10 +1,6 @@
 import ArgumentParser
-import AviaryClient
 import AviaryRecords
-import EnsemblePlan
-import Formats
 import Messages
-import Specs
 import SystemCalls
 import TreeFiles
 
@@ -47,11 +43,9 @@ struct TreeExportCommand: AsyncParsableCommand {
                 ? "" : "; left out \(result.ephemerals) ephemeral, which end with their sessions"
             let count = result.znodes == 1 ? "1 znode is" : "\(result.znodes) znodes are"
             output.show(
-                .object([
-                    JSONValue.Field("path", .string(path)),
-                    JSONValue.Field("directory", .string(directory)),
-                    JSONValue.Field("znodes", .integer(result.znodes)),
-                    JSONValue.Field("ephemerals", .integer(result.ephemerals)),
+                .fields([
+                    "path": .string(path), "directory": .string(directory),
+                    "znodes": .integer(result.znodes), "ephemerals": .integer(result.ephemerals),
                 ]), "\(path): \(count) in \(directory)\(left)")
         }
     }

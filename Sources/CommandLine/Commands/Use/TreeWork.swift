@@ -1,11 +1,8 @@
 // What the commands share that work on whole subtrees of a running ensemble.
 
 import AviaryClient
-import AviaryRecords
 import Ensembles
-import GuardedCommands
 import Messages
-import Specs
 import TreeFiles
 
 extension ClientOptions {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import AviaryRecords
-import GuardedCommands
 import Messages
 import TreeFiles
 

@@ -1,8 +1,5 @@
 import ArgumentParser
-import EnsemblePlan
-import Formats
 import ServerHosts
-import Specs
 import Storage
 import SystemCalls
 
@@ -32,10 +29,8 @@ struct GenerateCommand: ParsableCommand {
             for folder in folders { try folder.write(in: POSIXFileSystem()) }
             let paths = folders.map(\.configurationPath)
             output.show(
-                .object([
-                    JSONValue.Field("ensemble", .string(read.name)),
-                    JSONValue.Field("files", .list(paths.map { .string($0) })),
-                ]), paths.joined(separator: "\n"))
+                .fields(["ensemble": .string(read.name), "files": .list(paths.map { .string($0) })]
+                ), paths.joined(separator: "\n"))
         }
     }
 }

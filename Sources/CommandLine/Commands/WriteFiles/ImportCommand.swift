@@ -1,5 +1,4 @@
 import ArgumentParser
-import EnsemblePlan
 import Messages
 import ServerHosts
 import SpecImport

@@ -1,6 +1,4 @@
 import ArgumentParser
-import EnsemblePlan
-import Specs
 
 /// The subcommand `aviary spec`.
 struct SpecCommand: ParsableCommand {

@@ -1,6 +1,4 @@
 package import Messages
-internal import ServerProbes
-import Specs
 import SystemCalls
 
 /// The lock that allows one change at a time; the system releases it when its process ends.

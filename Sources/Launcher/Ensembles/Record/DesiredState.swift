@@ -4,7 +4,6 @@ internal import AviaryRecords
 package import Messages
 internal import ServerHosts
 package import Specs
-internal import Storage
 
 /// The desired state of an ensemble, with the edits of a command.
 ///

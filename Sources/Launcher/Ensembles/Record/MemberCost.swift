@@ -1,11 +1,7 @@
 // How a change of members affects the number of servers that may fail.
 
-internal import AviaryRecords
 import Configuration
-internal import EnsemblePlan
-import Formats
 package import Messages
-import ServerHosts
 internal import Specs
 
 /// The number of voting servers before and after a change, and how many of them may fail.

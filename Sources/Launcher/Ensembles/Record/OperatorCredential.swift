@@ -1,7 +1,5 @@
 // The credential that may change the members: every user who can read its file has this right.
 
-internal import AviaryJute
-internal import AviaryRecords
 internal import EnsemblePlan
 package import Messages
 internal import ServerCore

@@ -21,15 +21,4 @@ extension EnsembleSpec {
         }.map(\.element)
     }
 
-    /// Lists the binary of each server; nil if all servers have the same one.
-    package var mixtureOfBinaries: String? {
-        let all = sources
-        guard all.count > 1 else { return nil }
-        let own =
-            runtime == .docker ? image ?? "the image of the spec" : "the launcher's own program"
-        return all.map { source in
-            let ids = source.servers.map(String.init).joined(separator: ", ")
-            return "server\(source.servers.count == 1 ? "" : "s") \(ids): \(source.name ?? own)"
-        }.joined(separator: "; ")
     }
-}

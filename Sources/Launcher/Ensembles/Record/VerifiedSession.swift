@@ -5,9 +5,6 @@
 // connects to another ensemble, that ensemble ends the session and executes none of its requests.
 
 package import AviaryClient
-internal import AviaryJute
-internal import AviaryRecords
-internal import Specs
 
 /// Opens sessions, and returns only those that the ensemble's own servers have granted.
 package final class VerifiedSession {

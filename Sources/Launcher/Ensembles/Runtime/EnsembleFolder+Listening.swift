@@ -1,4 +1,3 @@
-internal import AviaryRecords
 internal import ServerHosts
 package import Specs
 

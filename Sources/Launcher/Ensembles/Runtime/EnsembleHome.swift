@@ -4,7 +4,6 @@ internal import Configuration
 import Formats
 package import Messages
 internal import ServerHosts
-import Specs
 internal import Storage
 import SystemCalls
 

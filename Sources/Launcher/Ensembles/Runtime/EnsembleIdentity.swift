@@ -1,7 +1,6 @@
 // The identity of an ensemble, and the settings that all its servers are given.
 
 internal import Configuration
-internal import EnsemblePlan
 import Formats
 package import Messages
 internal import ServerHosts

@@ -1,10 +1,6 @@
 // What happens to the files of former members.
 
-internal import AviaryRecords
-internal import Configuration
-internal import EnsemblePlan
 internal import ServerHosts
-internal import Specs
 internal import Storage
 
 extension ManagedEnsemble {

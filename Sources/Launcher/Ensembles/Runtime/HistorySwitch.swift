@@ -2,7 +2,6 @@
 
 internal import AviaryRecords
 package import ServerHosts
-import Specs
 package import Storage
 
 /// The switch of one server to another history.

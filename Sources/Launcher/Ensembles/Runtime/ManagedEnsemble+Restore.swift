@@ -4,7 +4,6 @@
 internal import AviaryRecords
 package import Messages
 internal import ServerHosts
-internal import Specs
 package import Storage
 
 extension EnsembleFolder {

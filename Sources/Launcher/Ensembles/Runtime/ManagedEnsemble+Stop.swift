@@ -1,11 +1,8 @@
 // Stops servers, and removes what they leave behind. Nothing is removed while its server may still
 // run.
 
-internal import AviaryRecords
-internal import EnsemblePlan
 package import Messages
 internal import ServerHosts
-internal import ServerProbes
 import Specs
 internal import Storage
 import SystemCalls

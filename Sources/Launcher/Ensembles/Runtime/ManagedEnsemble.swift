@@ -1,5 +1,4 @@
 import Configuration
-internal import EnsemblePlan
 import Messages
 package import ServerHosts
 internal import ServerProbes

@@ -5,7 +5,6 @@ import Configuration
 import Messages
 internal import ServerHosts
 internal import ServerProbes
-internal import Specs
 
 /// The client addresses of an ensemble's servers, and which of them another program uses now.
 struct OwnAddresses {

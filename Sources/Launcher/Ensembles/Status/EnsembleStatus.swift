@@ -1,7 +1,5 @@
-internal import AviaryJute
 internal import AviaryRecords
 package import Configuration
-import EnsemblePlan
 package import Formats
 package import Messages
 internal import ServerHosts
@@ -182,40 +180,28 @@ package struct EnsembleStatus: Sendable {
                 lag: leader.flatMap { servers[place].lag(behind: $0) }, share: shares[place],
                 rate: rates?[place])
         }
-        return .object([
-            JSONValue.Field("ensemble", .string(name)), JSONValue.Field("ready", .bool(isReady)),
-            JSONValue.Field("missing", JSONValue(missing)),
-            JSONValue.Field("quorum", quorum.json), JSONValue.Field("servers", .list(rows)),
+        return .fields([
+            "ensemble": .string(name), "ready": .bool(isReady), "missing": JSONValue(missing),
+            "quorum": quorum.json, "servers": .list(rows),
         ])
     }
 }
 
 extension ServerStatus {
     fileprivate func json(role: String, lag: Int?, share: Double?, rate: Double?) -> JSONValue {
-        .object([
-            JSONValue.Field("id", .integer(id)),
-            JSONValue.Field("role", .string(role)),
-            JSONValue.Field("state", .string(state)), JSONValue.Field("mode", JSONValue(mode)),
-            JSONValue.Field("client", .string(clientAddress)),
-            JSONValue.Field("zxid", JSONValue(zxid)), JSONValue.Field("lag", JSONValue(lag)),
-            JSONValue.Field("epoch", JSONValue(epoch)),
-            JSONValue.Field("sessions", JSONValue(sessions)),
-            JSONValue.Field("latency", JSONValue(latency)),
-            JSONValue.Field("requests", JSONValue(requests)),
-            JSONValue.Field("requestsPerSecond", JSONValue(rate)),
-            JSONValue.Field("outstanding", JSONValue(outstanding)),
-            JSONValue.Field("slowRequests", JSONValue(slowRequests)),
-            JSONValue.Field(
-                "slowRequestMilliseconds",
-                .object(
-                    slowTimes.sorted { $0.key < $1.key }.map {
-                        JSONValue.Field($0.key, .integer($0.value))
-                    })),
-            JSONValue.Field("earlyWarnings", .integer(earlyWarnings.values.reduce(0, Int.sum))),
-            JSONValue.Field("configVersion", JSONValue(configurationVersion)),
-            JSONValue.Field("pid", JSONValue(pid.map(Int.init))),
-            JSONValue.Field("processorPercent", JSONValue(share)),
-            JSONValue.Field("residentBytes", JSONValue(usage?.residentBytes)),
+        .fields([
+            "id": .integer(id), "role": .string(role), "state": .string(state),
+            "mode": JSONValue(mode), "client": .string(clientAddress), "zxid": JSONValue(zxid),
+            "lag": JSONValue(lag), "epoch": JSONValue(epoch), "sessions": JSONValue(sessions),
+            "latency": JSONValue(latency), "requests": JSONValue(requests),
+            "requestsPerSecond": JSONValue(rate), "outstanding": JSONValue(outstanding),
+            "slowRequests": JSONValue(slowRequests),
+            "slowRequestMilliseconds": .object(
+                slowTimes.sorted { $0.key < $1.key }.map {
+                    JSONValue.Field($0.key, .integer($0.value))
+                }), "earlyWarnings": .integer(earlyWarnings.values.reduce(0, Int.sum)),
+            "configVersion": JSONValue(configurationVersion), "pid": JSONValue(pid.map(Int.init)),
+            "processorPercent": JSONValue(share), "residentBytes": JSONValue(usage?.residentBytes),
         ])
     }
 }

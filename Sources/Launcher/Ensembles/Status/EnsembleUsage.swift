@@ -1,6 +1,5 @@
 // Who uses an ensemble. Each server tells what its own clients do, and this adds it up.
 
-import EnsemblePlan
 package import Formats
 package import ServerCore
 package import ServerHosts
@@ -82,11 +81,9 @@ package struct EnsembleUsage: Sendable {
 
     /// The report as JSON; Documentation/LAUNCHER.md lists the fields.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("ensemble", .string(name)),
-            JSONValue.Field("by", .string(view.rawValue)),
-            JSONValue.Field("rows", .list(report.rows.map(\.json))),
-            JSONValue.Field("silent", .list(silent.map(\.json))),
+        .fields([
+            "ensemble": .string(name), "by": .string(view.rawValue),
+            "rows": .list(report.rows.map(\.json)), "silent": .list(silent.map(\.json)),
         ])
     }
 }
@@ -131,23 +128,19 @@ extension Usage {
 
 extension UsageReport.Row {
     fileprivate var json: JSONValue {
-        .object([
-            JSONValue.Field("key", JSONValue(key)), JSONValue.Field("partner", JSONValue(partner)),
-            JSONValue.Field("share", .decimal(share)),
-            JSONValue.Field("shareOf", .string("\(shareOf)")),
-            JSONValue.Field("requestsPerSecond", .decimal(usage[.requests])),
-            JSONValue.Field("bytesPerSecond", .decimal(usage[.received] + usage[.sent])),
-            JSONValue.Field("timeShare", .decimal(usage[.time])),
-            JSONValue.Field("notificationsPerSecond", .decimal(usage[.notifications])),
-            JSONValue.Field("sessionsPerSecond", .decimal(usage[.sessions])),
+        .fields([
+            "key": JSONValue(key), "partner": JSONValue(partner), "share": .decimal(share),
+            "shareOf": .string("\(shareOf)"), "requestsPerSecond": .decimal(usage[.requests]),
+            "bytesPerSecond": .decimal(usage[.received] + usage[.sent]),
+            "timeShare": .decimal(usage[.time]),
+            "notificationsPerSecond": .decimal(usage[.notifications]),
+            "sessionsPerSecond": .decimal(usage[.sessions]),
         ])
     }
 }
 
 extension EnsembleUsage.Silence {
     fileprivate var json: JSONValue {
-        .object([
-            JSONValue.Field("server", .integer(server)), JSONValue.Field("reason", .string(reason)),
-        ])
+        .fields(["server": .integer(server), "reason": .string(reason)])
     }
 }

@@ -5,7 +5,6 @@ package import AviaryRecords
 internal import Configuration
 package import ServerHosts
 package import ServerProbes
-internal import Specs
 internal import Storage
 
 /// A server that is asked for its state.

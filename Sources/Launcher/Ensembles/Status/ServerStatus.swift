@@ -4,8 +4,6 @@ internal import AviaryRecords
 internal import Configuration
 package import ServerHosts
 package import ServerProbes
-internal import Specs
-internal import Storage
 
 /// The state of one server at a moment.
 package struct ServerStatus: Sendable {

@@ -1,11 +1,6 @@
 // The status as a table for people: one row per server, and as many columns as fit the terminal.
 
-import Configuration
-internal import EnsemblePlan
 import Formats
-import Messages
-import ServerProbes
-internal import Specs
 
 /// Formats the status of an ensemble as a table.
 package struct StatusTable {

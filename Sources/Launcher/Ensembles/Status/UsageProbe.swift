@@ -1,8 +1,6 @@
-internal import EnsemblePlan
 import Formats
 internal import ServerHosts
 internal import ServerProbes
-internal import Specs
 
 /// Asks the servers of an ensemble at their admin ports, as their administrator.
 ///

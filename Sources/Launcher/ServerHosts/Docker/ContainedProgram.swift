@@ -1,4 +1,3 @@
-internal import ServerProbes
 import SystemCalls
 
 /// A running program that answers in lines, such as one in a container.

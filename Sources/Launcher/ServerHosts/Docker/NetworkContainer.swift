@@ -2,8 +2,6 @@
 // and most of their ports are not published.
 
 package import Messages
-internal import ServerProbes
-import Specs
 
 /// A container in the network of an ensemble, in which a command runs a part of its work.
 ///

@@ -1,6 +1,4 @@
-internal import AviaryJute
 import Configuration
-internal import ServerProbes
 package import Specs
 internal import Storage
 import SystemCalls

@@ -1,5 +1,4 @@
 package import AviaryRecords
-import Configuration
 package import Specs
 
 extension EnsembleSpec {

@@ -1,4 +1,3 @@
-import ServerProbes
 package import Storage
 import SystemCalls
 

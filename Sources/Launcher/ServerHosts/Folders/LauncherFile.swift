@@ -1,7 +1,5 @@
 // The launcher's own small files. They are replaced as a whole, and only their owner can read them.
 
-internal import AviaryJute
-internal import ServerProbes
 package import Storage
 import SystemCalls
 

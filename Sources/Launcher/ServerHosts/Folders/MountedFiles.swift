@@ -1,7 +1,6 @@
 // The files that keys of a spec name: keys and certificates for TLS, and a JAAS file. A container
 // has only files that are mounted.
 
-import EnsemblePlan
 import Formats
 package import Messages
 package import Specs

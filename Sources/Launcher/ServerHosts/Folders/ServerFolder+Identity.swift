@@ -1,5 +1,4 @@
 internal import AviaryRecords
-internal import Specs
 package import Storage
 
 // The identity in a server's data directories. The server itself writes it, and refuses the data of

@@ -1,11 +1,7 @@
 // Servers of this machine that listen for clients at one address instead of all.
 
-internal import AviaryJute
 internal import AviaryRecords
 import Configuration
-internal import ServerProbes
-import Specs
-internal import Storage
 
 extension ServerFolder {
     /// The address at which the client port is open, or will be after a start; nil is every

@@ -3,7 +3,6 @@
 package import AviaryRecords
 import Configuration
 package import EnsemblePlan
-import Specs
 import Storage
 
 extension ServerFolder {

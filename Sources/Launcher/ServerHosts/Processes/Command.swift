@@ -1,6 +1,5 @@
 // Runs other programs to their end.
 
-internal import ServerProbes
 import SystemCalls
 
 /// The output and the exit code of a program.

@@ -1,6 +1,4 @@
 import Messages
-internal import ServerProbes
-internal import Specs
 internal import Synchronization
 import SystemCalls
 

@@ -1,6 +1,5 @@
 // Recognizes the servers of this machine by their command lines, whatever has started them.
 
-internal import ServerProbes
 internal import Storage
 internal import SystemCalls
 

@@ -1,8 +1,5 @@
-import EnsemblePlan
 package import Formats
 package import Messages
-internal import Specs
-import Storage
 
 /// A line of a server's log.
 package struct LogLine: Sendable {
@@ -15,9 +12,7 @@ package struct LogLine: Sendable {
 
     /// The line as JSON.
     package var json: JSONValue {
-        .object([
-            JSONValue.Field("server", .integer(id)), JSONValue.Field("line", .string(content)),
-        ])
+        .fields(["server": .integer(id), "line": .string(content)])
     }
 }
 

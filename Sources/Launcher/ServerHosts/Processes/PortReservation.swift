@@ -1,4 +1,3 @@
-internal import ServerProbes
 package import SystemCalls
 
 /// A port that is bound before its server starts, and then passed to the server.

@@ -1,7 +1,6 @@
 // How child processes have ended, for messages about servers that do not run.
 
 package import Messages
-internal import ServerProbes
 package import Storage
 internal import Synchronization
 package import SystemCalls

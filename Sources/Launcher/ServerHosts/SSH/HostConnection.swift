@@ -2,7 +2,6 @@
 // first.
 
 package import Messages
-internal import ServerProbes
 package import Specs
 import SystemCalls
 

@@ -2,7 +2,6 @@
 // that the other one would never send.
 
 package import Messages
-internal import Specs
 
 /// A question or an answer.
 package struct HostMessage: Equatable {

@@ -1,8 +1,6 @@
 // The other end of SSHHost: this program on a host. Over ssh it gets commands for files and
 // processes. It knows nothing of ensembles; only the launcher does.
 
-internal import AviaryJute
-internal import Configuration
 import Messages
 internal import ServerProbes
 internal import Specs

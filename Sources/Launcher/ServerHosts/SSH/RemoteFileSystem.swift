@@ -1,6 +1,5 @@
 // The files of another host, for the storage layer. Every operation is a question to the host.
 
-internal import AviaryJute
 internal import Storage
 
 /// The files of a host.

@@ -1,8 +1,6 @@
 // A server that systemd runs, on a host that has systemd. It starts again after a reboot.
 
 package import Messages
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

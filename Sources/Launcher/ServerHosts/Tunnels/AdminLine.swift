@@ -2,10 +2,8 @@
 
 internal import Configuration
 internal import Dispatch
-import EnsemblePlan
 package import Formats
 internal import ServerProbes
-internal import Specs
 internal import Synchronization
 import SystemCalls
 

@@ -3,7 +3,6 @@
 internal import Dispatch
 package import Messages
 internal import ServerProbes
-import Specs
 internal import Synchronization
 import SystemCalls
 

@@ -3,7 +3,6 @@
 import Configuration
 import Messages
 package import ServerDriver
-import ServerHosts
 import Storage
 package import SystemCalls
 

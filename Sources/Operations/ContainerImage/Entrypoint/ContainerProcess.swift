@@ -2,9 +2,6 @@
 // show which zoo.cfg it uses.
 
 import Messages
-internal import ServerHosts
-internal import ServerProbes
-import Specs
 import SystemCalls
 
 /// The process of a running server.

@@ -2,7 +2,6 @@
 // for it, the server never runs as root.
 
 import Messages
-import ServerHosts
 import Storage
 import SystemCalls
 

@@ -2,7 +2,6 @@
 // property, by the rules of 'aviary server'.
 
 internal import Configuration
-internal import Specs
 
 extension ContainerEnvironment {
     /// The variables with Java options, in the order in which ZooKeeper's scripts join them.

@@ -1,8 +1,5 @@
 // The client port, which several variables and the list of servers can set.
 
-internal import Configuration
-internal import Specs
-
 extension ContainerEnvironment {
     /// Takes the port from `ZOO_PORT`, a variable of the ZooKeeper 3.4 image.
     ///

@@ -2,7 +2,6 @@
 
 internal import AviaryRecords
 internal import Configuration
-internal import Specs
 
 /// The settings in the environment of a container.
 struct ContainerEnvironment {

@@ -1,9 +1,7 @@
 // The addresses at which a container's server listens, if the environment does not set them.
 
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
-internal import Specs
 
 extension ContainerServerPlanner {
     /// Sets the addresses and ports that no variable sets.

@@ -1,9 +1,6 @@
 // The lists of servers in environment variables. Each image has its own format.
 
-internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
-internal import Specs
 
 /// Converts lists of servers to `server.N` lines.
 enum ContainerServers {

@@ -1,10 +1,7 @@
 // Decides which server a container is. A wrong id is worse than none: two servers with one id vote
 // twice, and a server on the data of another one forgets its own promises.
 
-internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
-internal import Specs
 
 /// The facts that decide the id of a container's server.
 struct ContainerIdentity {

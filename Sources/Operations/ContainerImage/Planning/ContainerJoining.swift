@@ -1,11 +1,9 @@
 // A container that is in no list of servers. It joins the existing servers without a vote. 'aviary
 // apply' makes it a member when it is up to date.
 
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 import Messages
-internal import Specs
 
 extension ContainerServerPlanner {
     /// Adds this server as an observer, if AVIARY_JOIN is set and no list contains the server.

@@ -1,11 +1,9 @@
 // Plans the start of a container. The functions are pure: the same situation gives the same plan.
 // The driver (Container) only carries it out.
 
-internal import AviaryJute
 internal import AviaryRecords
 internal import Configuration
 internal import Messages
-internal import Specs
 
 /// Plans the start of a container.
 package enum ContainerPlanner {

@@ -1,7 +1,6 @@
 // A spec as the source of a container's configuration. The file is mounted, and AVIARY_SPEC has its
 // path.
 
-internal import AviaryRecords
 internal import Configuration
 internal import ServerHosts
 internal import Specs

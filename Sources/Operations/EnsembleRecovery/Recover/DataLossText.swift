@@ -1,9 +1,6 @@
-import AviaryRecords
 import DataHistory
-import EnsemblePlan
 package import Formats
 import Salvage
-import Specs
 
 /// What a recovery keeps and what may be missing, for people and for programs.
 package struct DataLossText: Equatable {

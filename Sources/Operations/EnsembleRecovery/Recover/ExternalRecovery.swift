@@ -1,11 +1,8 @@
 import AviaryRecords
 import DataHistory
-import Ensembles
 import Formats
 import Messages
 import Salvage
-import ServerHosts
-import Specs
 import Storage
 import SystemCalls
 

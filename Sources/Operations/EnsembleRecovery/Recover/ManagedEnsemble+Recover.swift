@@ -2,7 +2,6 @@
 
 internal import AviaryRecords
 package import Ensembles
-internal import Formats
 internal import Messages
 
 extension ManagedEnsemble {

@@ -2,7 +2,6 @@ import AviaryRecords
 import Configuration
 import DataHistory
 import Messages
-import Salvage
 import ServerProbes
 import Storage
 import SystemCalls

@@ -1,6 +1,5 @@
 import AviaryRecords
 import DataHistory
-import EnsemblePlan
 import Formats
 import Salvage
 
@@ -44,12 +43,11 @@ struct RecoveryNote: Equatable {
 
     /// The note as one line.
     var line: String {
-        JSONValue.object([
-            JSONValue.Field("options", .string(options)),
-            JSONValue.Field("lost", .list(lost.sorted().map { .integer(Int($0.rawValue)) })),
-            JSONValue.Field("latestEpoch", .integer(Int(attempt.latestEpoch.rawValue))),
-            JSONValue.Field("text", .string(text.text)),
-            JSONValue.Field("bill", .object(text.fields)),
+        JSONValue.fields([
+            "options": .string(options),
+            "lost": .list(lost.sorted().map { .integer(Int($0.rawValue)) }),
+            "latestEpoch": .integer(Int(attempt.latestEpoch.rawValue)), "text": .string(text.text),
+            "bill": .object(text.fields),
         ]).text
     }
 }

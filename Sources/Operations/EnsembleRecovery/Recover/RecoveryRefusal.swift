@@ -1,7 +1,6 @@
 import AviaryRecords
 import Messages
 import Salvage
-import Specs
 
 /// Says why an ensemble is not recovered, and what to type instead.
 struct RecoveryRefusal {

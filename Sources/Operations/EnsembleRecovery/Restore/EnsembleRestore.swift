@@ -2,8 +2,6 @@ package import AviaryRecords
 package import DataHistory
 package import Ensembles
 internal import Messages
-internal import ServerHosts
-internal import Specs
 internal import Storage
 internal import SystemCalls
 

@@ -1,10 +1,8 @@
 // The work of `aviary elect`.
 
-import AviaryClient
 package import AviaryRecipes
 package import AviaryRecords
 import Messages
-import ServerHosts
 
 extension LeasedCommand {
     /// A command that runs for so long has started well.

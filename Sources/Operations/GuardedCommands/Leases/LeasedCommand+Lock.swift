@@ -1,6 +1,5 @@
 // The work of `aviary lock`.
 
-import AviaryClient
 package import AviaryRecipes
 package import AviaryRecords
 import Messages

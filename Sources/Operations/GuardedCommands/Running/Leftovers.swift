@@ -1,5 +1,4 @@
 import Messages
-import ServerHosts
 import SystemCalls
 
 /// Ends what is left of a command if its guard was killed, or could not end everything.

@@ -1,7 +1,6 @@
 // The files of a container that another one would find, too: those on its volumes. They are read
 // through the engine, so the container may be stopped.
 
-internal import EnsemblePlan
 import Formats
 internal import Storage
 internal import Synchronization

@@ -1,7 +1,6 @@
 // Replaces the image of a container: a new container gets everything that the user has chosen for
 // the old one. The name of the old image stays with it, for the way back.
 
-internal import EnsemblePlan
 import Formats
 import Messages
 internal import ServerProbes
@@ -237,7 +236,7 @@ struct ContainerTakeover {
             }
             // After a restart of the engine, the old one must not use the data, too.
             if ContainerTakeover.restartPolicy(of: old) != nil {
-                try setRestartPolicy(.object([JSONValue.Field("Name", .string("no"))]), of: aside)
+                try setRestartPolicy(.fields(["Name": .string("no")]), of: aside)
             }
             try engine.ask("POST", "/containers/\(name)/start")
             try awaitAnswer(place)
@@ -254,7 +253,7 @@ struct ContainerTakeover {
     ) throws(LauncherError) {
         try engine.ask(
             "POST", "/containers/\(container)/update",
-            .object([JSONValue.Field("RestartPolicy", policy)]))
+            .fields(["RestartPolicy": policy]))
     }
 
     /// Waits until the new server answers; throws if it ends before.
@@ -337,7 +336,7 @@ struct ContainerTakeover {
             let first = networks.remove(at: place)
             let all = JSONValue.object([JSONValue.Field(first.name, first.endpoint)])
             body = body.setting(
-                "NetworkingConfig", .object([JSONValue.Field("EndpointsConfig", all)]))
+                "NetworkingConfig", .fields(["EndpointsConfig": all]))
         }
         return Description(body: body, networks: networks)
     }

@@ -1,11 +1,8 @@
 // Asks the container engine of this machine through its socket. Its command line cannot create a
 // container from the description of another one; the socket can.
 
-internal import EnsemblePlan
 import Formats
 import Messages
-internal import ServerProbes
-internal import Specs
 import SystemCalls
 
 /// The engine's HTTP interface.

@@ -3,7 +3,6 @@
 
 import Formats
 import Messages
-internal import Specs
 internal import Storage
 
 /// The running systemd units that depend on one unit.

@@ -3,7 +3,6 @@
 import Formats
 import Messages
 import ServerHosts
-internal import ServerProbes
 internal import Specs
 internal import Storage
 import SystemCalls

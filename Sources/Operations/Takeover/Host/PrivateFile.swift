@@ -1,8 +1,6 @@
 // Files with the options of a server, which can contain passwords.
 
-internal import AviaryJute
 import Messages
-internal import Specs
 internal import Storage
 import SystemCalls
 

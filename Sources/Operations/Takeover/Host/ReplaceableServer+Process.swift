@@ -2,7 +2,6 @@
 
 import Messages
 internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

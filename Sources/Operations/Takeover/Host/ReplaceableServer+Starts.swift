@@ -1,11 +1,8 @@
 // What starts a server after a reboot, before a takeover and after it.
 
-internal import EnsemblePlan
 import Formats
 import Messages
 internal import ServerProbes
-internal import Specs
-internal import Storage
 
 extension ReplaceableServer {
     /// What else can start the old server; nil for a container, which its engine starts.

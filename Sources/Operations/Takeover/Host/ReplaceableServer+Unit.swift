@@ -3,7 +3,6 @@
 import Messages
 import ServerHosts
 internal import ServerProbes
-internal import Specs
 import SystemCalls
 
 extension ReplaceableServer {

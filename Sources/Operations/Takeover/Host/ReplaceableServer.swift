@@ -4,8 +4,6 @@
 import Messages
 import ServerHosts
 internal import ServerProbes
-internal import Specs
-internal import Storage
 import SystemCalls
 
 /// A server of this host that aviary can replace.

@@ -1,9 +1,6 @@
 // Allows one takeover at a time to replace the server at a client port of this host.
 
 import Messages
-internal import ServerProbes
-internal import Specs
-internal import Storage
 import SystemCalls
 
 /// A lock that ends with its process.

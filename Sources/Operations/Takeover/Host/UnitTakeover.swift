@@ -4,8 +4,6 @@
 internal import Configuration
 import Messages
 import ServerHosts
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -1,12 +1,9 @@
 // Where a host keeps jobs that can start a server again: the crontabs of users and of the system, and
 // the script for each boot. Each is replaced as a whole.
 
-internal import AviaryJute
 import Formats
 import Messages
 import ServerHosts
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -3,8 +3,6 @@
 
 import Formats
 import Messages
-internal import ServerProbes
-internal import Specs
 internal import Storage
 
 /// The start scripts of this host that can start the old server at a client port.

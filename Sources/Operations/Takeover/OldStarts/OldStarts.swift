@@ -3,8 +3,6 @@
 
 import Formats
 import Messages
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -3,8 +3,6 @@
 
 import Formats
 import ServerHosts
-internal import ServerProbes
-internal import Specs
 internal import Storage
 
 /// The other systemd units of this host that start the same server.

@@ -2,8 +2,6 @@
 // Apache's server takes no lock on them.
 
 import Messages
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -3,8 +3,6 @@
 
 internal import Configuration
 import Formats
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

@@ -1,7 +1,6 @@
 // A running process and its place among the others, as Linux shows them in /proc. This tells whether a
 // process has started a server as a part of a script.
 
-internal import ServerProbes
 internal import Storage
 import SystemCalls
 

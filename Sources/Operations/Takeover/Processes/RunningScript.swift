@@ -2,8 +2,6 @@
 // of the server: 'zkServer.sh start' leaves the server in the background.
 
 import ServerHosts
-internal import ServerProbes
-internal import Storage
 import SystemCalls
 
 /// A script that runs now.

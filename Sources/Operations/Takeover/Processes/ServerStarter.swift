@@ -1,7 +1,6 @@
 // What has started a server of this machine, and would start it again after it has ended.
 
 import ServerHosts
-internal import ServerProbes
 internal import Storage
 
 /// The program that keeps a server running.

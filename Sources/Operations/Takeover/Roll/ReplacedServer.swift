@@ -3,8 +3,6 @@
 internal import Configuration
 import Formats
 import ServerHosts
-internal import ServerProbes
-internal import Specs
 internal import Storage
 import SystemCalls
 

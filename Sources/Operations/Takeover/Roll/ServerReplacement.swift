@@ -5,8 +5,6 @@ internal import Configuration
 import Formats
 import ServerHosts
 import ServerProbes
-internal import Specs
-internal import Storage
 
 /// The commands that replace one server, on the server's own host.
 struct ServerReplacement: Equatable {

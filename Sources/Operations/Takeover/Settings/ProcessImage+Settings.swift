@@ -2,7 +2,6 @@
 
 internal import Configuration
 import ServerHosts
-internal import ServerProbes
 internal import Storage
 
 extension ProcessImage {

@@ -1,7 +1,5 @@
 import Configuration
-import EnsemblePlan
 import Formats
-import Runtimes
 import ServerDriver
 import ServerHosts
 import ServerProbes

@@ -1,5 +1,4 @@
 import AviaryClient
-import AviaryJute
 package import AviaryRecords
 package import GuardedCommands
 import Messages

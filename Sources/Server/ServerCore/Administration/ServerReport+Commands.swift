@@ -76,10 +76,9 @@ extension ServerReport {
     }
 
     private func sizeFields(_ sizes: SizeStatistics) -> JSONValue {
-        .object([
-            JSONValue.Field("last_buffer_size", .number(sizes.last)),
-            JSONValue.Field("min_buffer_size", .number(sizes.min)),
-            JSONValue.Field("max_buffer_size", .number(sizes.max)),
+        .fields([
+            "last_buffer_size": .number(sizes.last), "min_buffer_size": .number(sizes.min),
+            "max_buffer_size": .number(sizes.max),
         ])
     }
 

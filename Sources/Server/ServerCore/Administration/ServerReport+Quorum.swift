@@ -25,14 +25,11 @@ extension ServerReport {
             membership.members.filter { $0.role == .participant }.map { member in
                 JSONValue.Field(
                     "\(member.id)",
-                    .object([
-                        JSONValue.Field(
-                            "server_addresses", .list(member.quorumEndpoints.map(text))),
-                        JSONValue.Field(
-                            "election_addresses", .list(member.electionEndpoints.map(text))),
-                        JSONValue.Field(
-                            "client_address", .string(clientAddress(of: member))),
-                        JSONValue.Field("learner_type", .string("participant")),
+                    .fields([
+                        "server_addresses": .list(member.quorumEndpoints.map(text)),
+                        "election_addresses": .list(member.electionEndpoints.map(text)),
+                        "client_address": .string(clientAddress(of: member)),
+                        "learner_type": .string("participant"),
                     ]))
             })
     }
@@ -76,18 +73,13 @@ extension ServerReport {
         let own = endpoints.first.map(text) ?? .string("")
         let ports = Set(endpoints.map(\.port)).sorted()
         let hosts = Set(endpoints.map { "\($0.host)" }).sorted()
-        return .object([
-            JSONValue.Field("empty", .bool(endpoints.isEmpty)),
-            JSONValue.Field("all_addresses", all),
-            JSONValue.Field(
-                "wildcard_addresses", .list(ports.map { .string("0.0.0.0:\($0)") })),
-            JSONValue.Field("all_ports", .list(ports.map { .number($0) })),
-            JSONValue.Field("all_host_strings", .list(hosts.map { .string($0) })),
-            JSONValue.Field("reachable_address", own),
-            JSONValue.Field("all_reachable_addresses", all),
-            JSONValue.Field("all_reachable_addresses_or_all", all),
-            JSONValue.Field("reachable_or_one", own),
-            JSONValue.Field("one", own),
+        return .fields([
+            "empty": .bool(endpoints.isEmpty), "all_addresses": all,
+            "wildcard_addresses": .list(ports.map { .string("0.0.0.0:\($0)") }),
+            "all_ports": .list(ports.map { .number($0) }),
+            "all_host_strings": .list(hosts.map { .string($0) }), "reachable_address": own,
+            "all_reachable_addresses": all, "all_reachable_addresses_or_all": all,
+            "reachable_or_one": own, "one": own,
         ])
     }
 
@@ -100,22 +92,16 @@ extension ServerReport {
                 "observers",
                 .list(
                     observers.map { observer in
-                        .object([
-                            JSONValue.Field(
-                                "remote_socket_address",
-                                .string(
-                                    statistics.learnerAddresses[observer.link].map { "/\($0)" }
-                                        ?? "")),
-                            JSONValue.Field("sid", .number(observer.server.rawValue)),
-                            JSONValue.Field(
-                                "established", .number(observer.establishedAt + offset)),
-                            JSONValue.Field("queued_packets", .integer(0)),
-                            JSONValue.Field("queued_packets_size", .integer(0)),
-                            JSONValue.Field(
-                                "packets_received", .number(observer.packetsReceived)),
-                            JSONValue.Field("packets_sent", .number(observer.packetsSent)),
-                            JSONValue.Field("requests", .number(observer.requests)),
-                            JSONValue.Field("last_zxid", .number(observer.lastZxid.rawValue)),
+                        .fields([
+                            "remote_socket_address": .string(
+                                statistics.learnerAddresses[observer.link].map { "/\($0)" }
+                                    ?? ""), "sid": .number(observer.server.rawValue),
+                            "established": .number(observer.establishedAt + offset),
+                            "queued_packets": .integer(0), "queued_packets_size": .integer(0),
+                            "packets_received": .number(observer.packetsReceived),
+                            "packets_sent": .number(observer.packetsSent),
+                            "requests": .number(observer.requests),
+                            "last_zxid": .number(observer.lastZxid.rawValue),
                         ])
                     })),
         ]

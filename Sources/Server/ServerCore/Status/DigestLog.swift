@@ -13,10 +13,9 @@ struct DigestLogEntry {
     let digest: UInt64
 
     var value: JSONValue {
-        .object([
-            JSONValue.Field("zxid", .number(zxid.rawValue)),
-            JSONValue.Field("digest", .number(Int64(bitPattern: digest))),
-            JSONValue.Field("digest_version", .number(TransactionDigest.version)),
+        .fields([
+            "zxid": .number(zxid.rawValue), "digest": .number(Int64(bitPattern: digest)),
+            "digest_version": .number(TransactionDigest.version),
         ])
     }
 }

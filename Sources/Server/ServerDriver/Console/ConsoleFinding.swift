@@ -1,4 +1,3 @@
-import AviaryRecords
 import Configuration
 import Formats
 import Messages
@@ -28,11 +27,9 @@ package struct ConsoleFinding: Equatable, Sendable {
     }
 
     var json: JSONValue {
-        .object([
-            JSONValue.Field("code", .string(code)),
-            JSONValue.Field("severity", .string(isError ? "error" : "warning")),
-            JSONValue.Field("server", JSONValue(server)), JSONValue.Field("text", .string(text)),
-            JSONValue.Field("remedy", JSONValue(remedy)),
+        .fields([
+            "code": .string(code), "severity": .string(isError ? "error" : "warning"),
+            "server": JSONValue(server), "text": .string(text), "remedy": JSONValue(remedy),
         ])
     }
 }

@@ -1,5 +1,3 @@
-import Certificates
-import Configuration
 import NIOCore
 import NIOHTTP1
 

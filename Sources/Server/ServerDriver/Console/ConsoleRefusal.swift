@@ -1,4 +1,3 @@
-import AviaryClient
 import AviaryRecords
 import Formats
 import NIOHTTP1
@@ -34,7 +33,7 @@ struct ConsoleRefusal: Error, Equatable {
 
     /// The answer with this refusal.
     var response: HTTPResponse {
-        HTTPResponse(status, .object([JSONValue.Field("error", .string(text))]))
+        HTTPResponse(status, .fields(["error": .string(text)]))
     }
 }
 

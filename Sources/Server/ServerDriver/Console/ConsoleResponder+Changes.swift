@@ -39,7 +39,7 @@ extension ConsoleResponder {
         if let refusal { throw ConsoleRefusal(refusal, path) }
         try await perform(
             change, at: path, acl, as: try credential(request.headers.first(name: "Authorization")))
-        return .object([JSONValue.Field("path", .string(path.description))])
+        return .fields(["path": .string(path.description)])
     }
 
     /// Returns `user:password` from the header; nil without a header.

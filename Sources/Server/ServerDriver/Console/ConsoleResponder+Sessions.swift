@@ -4,7 +4,6 @@ import AviaryRecords
 import Formats
 import NIOCore
 import ServerCore
-import ServerProbes
 
 // Sessions with what belongs to them, and queues with their members.
 
@@ -37,11 +36,10 @@ extension ConsoleResponder {
                     JSONValue.Field("ephemerals", view.ephemerals.json),
                 ] + connection.fields(isAdministrator: caller.isAdministrator))
         }
-        return .object([
-            JSONValue.Field("sessions", .list(list)),
-            JSONValue.Field("count", .integer(timeouts.count)),
-            JSONValue.Field("next", JSONValue(named.count > page.count ? page.last?.name : nil)),
-            JSONValue.Field("silent", .list(others.silent.map { .integer(Int($0.rawValue)) })),
+        return .fields([
+            "sessions": .list(list), "count": .integer(timeouts.count),
+            "next": JSONValue(named.count > page.count ? page.last?.name : nil),
+            "silent": .list(others.silent.map { .integer(Int($0.rawValue)) }),
         ])
     }
 
@@ -142,19 +140,15 @@ extension ConsoleResponder {
         }
         let addresses = try await addresses(
             of: queues.flatMap(\.members).compactMap(\.session), request, caller)
-        return .object([
-            JSONValue.Field(
-                "queues",
-                .list(
-                    queues.map { path, kind, count, members in
-                        .object([
-                            JSONValue.Field("path", .string(path.description)),
-                            JSONValue.Field("kind", .string(kind.rawValue)),
-                            JSONValue.Field("count", .integer(count)),
-                            JSONValue.Field(
-                                "members", .list(members.map { $0.json(caller.names, addresses) })),
-                        ])
-                    }))
+        return .fields([
+            "queues": .list(
+                queues.map { path, kind, count, members in
+                    .fields([
+                        "path": .string(path.description), "kind": .string(kind.rawValue),
+                        "count": .integer(count),
+                        "members": .list(members.map { $0.json(caller.names, addresses) }),
+                    ])
+                })
         ])
     }
 
@@ -211,12 +205,10 @@ enum QueueKind: String {
 
 extension QueueMember {
     fileprivate func json(_ names: SessionNames, _ addresses: [SessionID: String]) -> JSONValue {
-        .object([
-            JSONValue.Field("name", .string(name.description)),
-            JSONValue.Field("session", JSONValue(session.map { names.text($0) })),
-            JSONValue.Field("address", JSONValue(session.flatMap { addresses[$0] })),
-            JSONValue.Field("since", JSONValue(since.map { Int($0) })),
-            JSONValue.Field("label", JSONValue(label)),
+        .fields([
+            "name": .string(name.description), "session": JSONValue(session.map { names.text($0) }),
+            "address": JSONValue(session.flatMap { addresses[$0] }),
+            "since": JSONValue(since.map { Int($0) }), "label": JSONValue(label),
         ])
     }
 

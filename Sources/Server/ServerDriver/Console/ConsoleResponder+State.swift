@@ -2,7 +2,6 @@ import AviaryRecords
 import Configuration
 import Formats
 import NIOCore
-import ServerCore
 import ServerProbes
 
 // The state of the ensemble, and this server's part of it for others.
@@ -20,22 +19,17 @@ extension ConsoleResponder {
         let findings = diagnosis?.findings ?? ConsoleFinding.of(look.servers, look.margin)
         let own = try await ask { replica, _ in Int(replica.serverID.rawValue) }
         let user = caller.identities.last { !["ip", "super"].contains($0.scheme) }
-        return .object([
-            JSONValue.Field("ensemble", JSONValue(settings.ensemble)),
-            JSONValue.Field("asked", .integer(own)),
-            JSONValue.Field("time", .integer(Int(Clock.now().wallMilliseconds))),
-            JSONValue.Field("user", JSONValue(user?.userName)),
-            JSONValue.Field("isAdministrator", .bool(caller.isAdministrator)),
-            JSONValue.Field("mayChange", .bool(settings.console.allowsChanges)),
-            JSONValue.Field("leader", JSONValue(look.leader)),
-            JSONValue.Field("mayFail", JSONValue(look.mayFail)),
-            JSONValue.Field("voters", .integer(look.servers.count(where: \.isVoter))),
-            JSONValue.Field("answering", .integer(look.answering)),
-            JSONValue.Field("servers", .list(look.servers.map(\.json))),
-            JSONValue.Field("findings", .list(findings.map(\.json))),
-            JSONValue.Field("findingsOf", .string(diagnosis == nil ? "server" : "doctor")),
-            JSONValue.Field("findingsTime", JSONValue(diagnosis.map { Int($0.time) })),
-            JSONValue.Field("events", .list(look.events)),
+        return .fields([
+            "ensemble": JSONValue(settings.ensemble), "asked": .integer(own),
+            "time": .integer(Int(Clock.now().wallMilliseconds)), "user": JSONValue(user?.userName),
+            "isAdministrator": .bool(caller.isAdministrator),
+            "mayChange": .bool(settings.console.allowsChanges), "leader": JSONValue(look.leader),
+            "mayFail": JSONValue(look.mayFail),
+            "voters": .integer(look.servers.count(where: \.isVoter)),
+            "answering": .integer(look.answering), "servers": .list(look.servers.map(\.json)),
+            "findings": .list(findings.map(\.json)),
+            "findingsOf": .string(diagnosis == nil ? "server" : "doctor"),
+            "findingsTime": JSONValue(diagnosis.map { Int($0.time) }), "events": .list(look.events),
         ])
     }
 

@@ -1,4 +1,3 @@
-import AviaryJute
 import AviaryRecords
 import Formats
 import NIOCore
@@ -24,10 +23,10 @@ extension ConsoleResponder {
         } else if reports.count > 1 {
             reports = try await hiding(reports, caller)
         }
-        return .object([
-            JSONValue.Field("by", .string(view.rawValue)),
-            JSONValue.Field("rows", .list(UsageReport(sumOf: reports).rows.map(\.json))),
-            JSONValue.Field("silent", .list(silent.map { .integer(Int($0.rawValue)) })),
+        return .fields([
+            "by": .string(view.rawValue),
+            "rows": .list(UsageReport(sumOf: reports).rows.map(\.json)),
+            "silent": .list(silent.map { .integer(Int($0.rawValue)) }),
         ])
     }
 
@@ -134,20 +133,15 @@ extension UsageReport {
 
     /// What one server tells another, with all figures in thousandths.
     var part: JSONValue {
-        .object([
-            JSONValue.Field(
-                "rows",
-                .list(
-                    rows.map { row in
-                        .object([
-                            JSONValue.Field("key", JSONValue(row.key)),
-                            JSONValue.Field("partner", JSONValue(row.partner)),
-                            JSONValue.Field("usage", row.usage.thousandths),
-                            JSONValue.Field(
-                                "load", .integer(Int((min(row.load, 1e6) * 1e6).rounded()))),
-                        ])
-                    })),
-            JSONValue.Field("total", total.thousandths),
+        .fields([
+            "rows": .list(
+                rows.map { row in
+                    .fields([
+                        "key": JSONValue(row.key), "partner": JSONValue(row.partner),
+                        "usage": row.usage.thousandths,
+                        "load": .integer(Int((min(row.load, 1e6) * 1e6).rounded())),
+                    ])
+                }), "total": total.thousandths,
         ])
     }
 
@@ -179,15 +173,14 @@ extension Usage {
 
 extension UsageReport.Row {
     fileprivate var json: JSONValue {
-        .object([
-            JSONValue.Field("key", JSONValue(key)), JSONValue.Field("partner", JSONValue(partner)),
-            JSONValue.Field("requestsPerSecond", .decimal(usage[.requests])),
-            JSONValue.Field("bytesPerSecond", .decimal(usage[.received] + usage[.sent])),
-            JSONValue.Field("timeShare", .decimal(usage[.time])),
-            JSONValue.Field("notificationsPerSecond", .decimal(usage[.notifications])),
-            JSONValue.Field("sessionsPerSecond", .decimal(usage[.sessions])),
-            JSONValue.Field("share", .decimal(share)),
-            JSONValue.Field("shareOf", .string("\(shareOf)")),
+        .fields([
+            "key": JSONValue(key), "partner": JSONValue(partner),
+            "requestsPerSecond": .decimal(usage[.requests]),
+            "bytesPerSecond": .decimal(usage[.received] + usage[.sent]),
+            "timeShare": .decimal(usage[.time]),
+            "notificationsPerSecond": .decimal(usage[.notifications]),
+            "sessionsPerSecond": .decimal(usage[.sessions]), "share": .decimal(share),
+            "shareOf": .string("\(shareOf)"),
         ])
     }
 }

@@ -106,10 +106,9 @@ extension ConsoleResponder {
             guard !slice.isLast, lookedAt < ConsoleResponder.lookedAtMax,
                 found.count < ConsoleResponder.foundMax
             else {
-                return .object([
-                    JSONValue.Field("found", .list(found.map { .string($0.description) })),
-                    JSONValue.Field("looked", .integer(lookedAt)),
-                    JSONValue.Field("next", slice.isLast ? .null : .string(next)),
+                return .fields([
+                    "found": .list(found.map { .string($0.description) }),
+                    "looked": .integer(lookedAt), "next": slice.isLast ? .null : .string(next),
                 ])
             }
         }
@@ -150,12 +149,11 @@ extension Stat {
 
 extension ChildView {
     fileprivate var json: JSONValue {
-        .object([
-            JSONValue.Field("name", .string(name.description)),
-            JSONValue.Field("childCount", JSONValue(stat.map { Int($0.numChildren) })),
-            JSONValue.Field("dataLength", JSONValue(stat.map { Int($0.dataLength) })),
-            JSONValue.Field(
-                "isEphemeral", stat.map { .bool($0.ephemeralOwner != 0) } ?? .null),
+        .fields([
+            "name": .string(name.description),
+            "childCount": JSONValue(stat.map { Int($0.numChildren) }),
+            "dataLength": JSONValue(stat.map { Int($0.dataLength) }),
+            "isEphemeral": stat.map { .bool($0.ephemeralOwner != 0) } ?? .null,
         ])
     }
 }
@@ -166,10 +164,9 @@ extension ACL {
             (.create, "c"), (.delete, "d"), (.read, "r"), (.write, "w"), (.admin, "a"),
         ]
         let granted = letters.filter { permissions.contains($0.0) }.map(\.1).joined()
-        return .object([
-            JSONValue.Field("scheme", .string(identity.scheme.description)),
-            JSONValue.Field("id", .string(identity.id.description)),
-            JSONValue.Field("permissions", .string(granted)),
+        return .fields([
+            "scheme": .string(identity.scheme.description), "id": .string(identity.id.description),
+            "permissions": .string(granted),
         ])
     }
 }

@@ -93,10 +93,9 @@ struct EnsembleLook: Sendable {
         }
         return all.sorted { ($0.time, $0.server) < ($1.time, $1.server) }
             .suffix(EnsembleLook.eventsMax).map { event in
-                .object([
-                    JSONValue.Field("time", .integer(Int(event.time))),
-                    JSONValue.Field("server", .integer(event.server)),
-                    JSONValue.Field("text", .string(event.text)),
+                .fields([
+                    "time": .integer(Int(event.time)), "server": .integer(event.server),
+                    "text": .string(event.text),
                 ])
             }
     }

@@ -1,6 +1,5 @@
 import AviaryRecords
 import NIOCore
-import ServerCore
 import ServerProbes
 
 /// Collects the state of the other members, for all pages together.

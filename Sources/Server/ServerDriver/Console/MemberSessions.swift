@@ -3,7 +3,6 @@ import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore
-import ServerProbes
 
 /// Asks other servers of ours which of some sessions are connected to them.
 ///
@@ -49,9 +48,8 @@ struct MemberSessions: Sendable {
 
     /// The question as JSON.
     var question: JSONValue {
-        .object([
-            JSONValue.Field("sessions", .list(ids.map { .string($0.description) })),
-            JSONValue.Field("paths", .bool(needsPaths)),
+        .fields([
+            "sessions": .list(ids.map { .string($0.description) }), "paths": .bool(needsPaths),
         ])
     }
 
@@ -72,22 +70,17 @@ struct MemberSessions: Sendable {
 
     /// Returns the answer to a question: the connections, with their places in it.
     static func answer(_ found: [(place: Int, view: ConnectionView)]) -> JSONValue {
-        .object([
-            JSONValue.Field(
-                "connections",
-                .list(
-                    found.map { place, view in
-                        .object([
-                            JSONValue.Field("place", .integer(place)),
-                            JSONValue.Field("address", JSONValue(view.address)),
-                            JSONValue.Field("idle", .integer(Int(view.idle))),
-                            JSONValue.Field("received", .integer(Int(view.received))),
-                            JSONValue.Field("latencyAverage", .decimal(view.latencyAverage)),
-                            JSONValue.Field("watchCount", .integer(view.watchCount)),
-                            JSONValue.Field(
-                                "watches", .list(view.watches.map { .string($0.description) })),
-                        ])
-                    }))
+        .fields([
+            "connections": .list(
+                found.map { place, view in
+                    .fields([
+                        "place": .integer(place), "address": JSONValue(view.address),
+                        "idle": .integer(Int(view.idle)), "received": .integer(Int(view.received)),
+                        "latencyAverage": .decimal(view.latencyAverage),
+                        "watchCount": .integer(view.watchCount),
+                        "watches": .list(view.watches.map { .string($0.description) }),
+                    ])
+                })
         ])
     }
 

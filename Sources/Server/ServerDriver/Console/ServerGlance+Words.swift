@@ -112,9 +112,8 @@ extension ServerGlance {
                     "events",
                     .list(
                         events.map { event in
-                            .object([
-                                JSONValue.Field("time", .integer(Int(event.time))),
-                                JSONValue.Field("text", .string(event.text)),
+                            .fields([
+                                "time": .integer(Int(event.time)), "text": .string(event.text),
                             ])
                         })),
             ] + figures)

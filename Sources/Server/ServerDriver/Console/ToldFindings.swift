@@ -51,7 +51,7 @@ package struct ToldFindings: Equatable {
 
     /// The body of the request.
     package var json: JSONValue {
-        .object([JSONValue.Field("findings", .list(findings.map(\.json)))])
+        .fields(["findings": .list(findings.map(\.json))])
     }
 }
 

@@ -1,6 +1,5 @@
 import NIOCore
 import NIOPosix
-import ServerCore
 import Storage
 
 /// Writes down where clients come from, on a thread and some records at a time.

@@ -1,7 +1,6 @@
 import AviaryRecords
 import NIOConcurrencyHelpers
 import NIOPosix
-import ServerCore
 import Storage
 
 /// Log entries that became durable with the same sync.

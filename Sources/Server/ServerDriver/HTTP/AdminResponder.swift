@@ -1,4 +1,3 @@
-import AviaryJute
 import AviaryRecords
 import Configuration
 import NIOCore

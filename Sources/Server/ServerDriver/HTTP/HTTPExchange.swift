@@ -1,4 +1,3 @@
-import Certificates
 import Formats
 import NIOCore
 import NIOHTTP1

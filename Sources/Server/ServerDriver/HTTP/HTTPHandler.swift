@@ -1,9 +1,7 @@
 import AviaryRecords
-import Certificates
 import NIOCore
 import NIOHTTP1
 import NIOTLS
-import ServerCore
 
 /// One HTTP connection: collects each request, passes it to the responder and writes the response.
 ///

@@ -2,7 +2,6 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import NIOPosix
-import ServerCore
 import SystemCalls
 
 /// Listens for HTTP connections and passes each request to a responder.

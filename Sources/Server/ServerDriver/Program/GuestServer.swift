@@ -1,7 +1,6 @@
 package import AviaryRecords
 import NIOConcurrencyHelpers
 import NIOCore
-import Quorum
 package import ServerCore
 package import Storage
 

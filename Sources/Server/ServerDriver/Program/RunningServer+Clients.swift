@@ -1,8 +1,6 @@
 import Certificates
 import Configuration
 import NIOCore
-import ServerCore
-import ServerProbes
 import Storage
 import SystemCalls
 

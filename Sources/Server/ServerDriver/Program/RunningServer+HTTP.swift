@@ -3,7 +3,6 @@ import Configuration
 import Crypto
 import NIOCore
 import NIOPosix
-import ServerCore
 import ServerProbes
 
 // The HTTP ports, for administrators, health probes and Prometheus.

@@ -4,7 +4,6 @@ import CChecksum
 import Configuration
 import Quorum
 import ServerCore
-import Storage
 
 // Converts the configuration files to the settings of a replica.
 

@@ -1,9 +1,6 @@
-import AviaryRecords
 import Certificates
-import Configuration
 import NIOCore
 import NIOPosix
-import Quorum
 import ServerCore
 import Storage
 

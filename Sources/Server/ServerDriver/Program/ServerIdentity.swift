@@ -1,5 +1,4 @@
 import AviaryRecords
-import Configuration
 import Storage
 
 /// Records to which server and ensemble the data in a directory belong.

@@ -1,7 +1,6 @@
 import AviaryRecords
 import Formats
 package import ServerCore
-import SystemCalls
 
 /// The log of a server.
 ///

@@ -1,9 +1,7 @@
-import AviaryRecords
 import Certificates
 import Configuration
 import NIOCore
 import NIOPosix
-import Quorum
 import ServerCore
 package import Storage
 import SystemCalls

@@ -1,7 +1,6 @@
 import AviaryRecords
 import NIOCore
 import NIOSSL
-import ServerCore
 
 extension ChannelPipeline {
     /// Closes the connection at once and discards unsent output, without the closing message of

@@ -1,7 +1,5 @@
-import AviaryJute
 import AviaryRecords
 import Certificates
-import Configuration
 import NIOCore
 import NIOSSL
 

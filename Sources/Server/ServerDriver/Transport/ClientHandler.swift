@@ -1,4 +1,3 @@
-import AviaryRecords
 import Certificates
 import NIOCore
 import NIOTLS

@@ -1,9 +1,7 @@
 import Certificates
-import Configuration
 import NIOCore
 import NIOPosix
 import NIOSSL
-import ServerCore
 
 /// The protocols of a client port.
 enum ClientPortKind {

@@ -1,7 +1,5 @@
-import AviaryJute
 import AviaryRecords
 import NIOCore
-import ServerCore
 
 /// A client port of a server.
 ///

@@ -1,4 +1,3 @@
-import AviaryJute
 import AviaryRecords
 
 /// The hosts of all known servers.

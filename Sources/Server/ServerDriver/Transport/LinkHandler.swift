@@ -1,8 +1,6 @@
-import AviaryJute
 import AviaryRecords
 import NIOCore
 import Quorum
-import ServerCore
 
 /// Which side opened the link, and the address of the peer.
 enum LinkOrigin {

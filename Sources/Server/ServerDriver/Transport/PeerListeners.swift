@@ -1,8 +1,6 @@
-import AviaryJute
 import AviaryRecords
 import NIOCore
 import NIOPosix
-import ServerCore
 
 /// Opens the ports for other servers, and retries until it succeeds.
 ///

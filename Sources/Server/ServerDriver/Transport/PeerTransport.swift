@@ -1,10 +1,8 @@
-import AviaryJute
 import AviaryRecords
 import Certificates
 import NIOCore
 import NIOPosix
 import Quorum
-import ServerCore
 
 /// The ports of a server for its peers.
 enum PeerPort {

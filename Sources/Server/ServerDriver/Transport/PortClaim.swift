@@ -1,9 +1,7 @@
 // Holds a client port while the server reads its data. Apache's server takes no lock on its data, but it
 // opens its client port before it reads them. So of two servers with one zoo.cfg, one gets to the data.
 
-import Certificates
 import NIOCore
-import ServerProbes
 import SystemCalls
 
 /// A port that no other program can open until this claim ends.
