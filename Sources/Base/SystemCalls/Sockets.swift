@@ -47,7 +47,7 @@ package struct NetworkAddress: Hashable, Sendable {
     }
 
     /// Takes the bytes of a `sockaddr`.
-    package init(systemFormat: [UInt8]) { self.init(bytes: systemFormat) }
+    package init(systemFormat: [UInt8]) { bytes = systemFormat }
 
     /// Asks the resolver for the name of the host; nil if it has none.
     package func lookUpName() -> String? {
@@ -82,7 +82,7 @@ package struct NetworkAddress: Hashable, Sendable {
         while let info = unsafe next?.pointee {
             let bytes = unsafe UnsafeRawBufferPointer(
                 start: info.ai_addr, count: Int(info.ai_addrlen))
-            addresses.append(NetworkAddress(bytes: unsafe Array(bytes)))
+            addresses.append(NetworkAddress(systemFormat: unsafe Array(bytes)))
             unsafe next = info.ai_next
         }
         return addresses

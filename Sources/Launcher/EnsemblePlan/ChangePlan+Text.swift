@@ -1,4 +1,6 @@
+import Configuration
 package import Formats
+import Messages
 
 // The formats of a plan: text for people, and JSON.
 

@@ -1,3 +1,4 @@
+import AviaryRecords
 package import Messages
 
 // Changes while the servers give the launcher no session. The launcher can still start and stop

@@ -247,7 +247,7 @@ package struct ChangePlanner: Sendable {
     private func tooFew(_ step: ChangeStep, _ margin: QuorumMargin) -> ChangeDecision {
         if committed.voters.count < 3 {
             // Only an ensemble that aviary has started can grow by a command.
-            let growth =
+            let growth: Message =
                 view.servers.contains(where: \.isElsewhere)
                 ? "" : "\(run: .scale, "3"), and then the same again; or, "
             return .blocked(

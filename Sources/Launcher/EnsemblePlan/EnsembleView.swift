@@ -1,3 +1,4 @@
+import AviaryJute
 package import AviaryRecords
 
 /// The state of one server as observed at a moment.

@@ -4,6 +4,7 @@ import AviaryRecords
 package import EnsemblePlan
 import Messages
 package import Reconciler
+import ServerHosts
 package import Specs
 
 /// One change of a running ensemble, as `plan`, `apply`, `scale`, `roll` and others make it.

@@ -1,5 +1,7 @@
 // The result of a change as text for people.
 
+import Formats
+
 extension ProbeReport {
     /// The measurements of the test client in one line.
     ///

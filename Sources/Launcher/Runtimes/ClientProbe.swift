@@ -3,6 +3,8 @@
 internal import AviaryClient
 internal import EnsemblePlan
 internal import Ensembles
+import Formats
+import Reconciler
 internal import Synchronization
 import SystemCalls
 

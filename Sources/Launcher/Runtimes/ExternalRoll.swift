@@ -1,5 +1,6 @@
 // A rolling restart of servers that another tool has started, and which of them are left.
 
+import AviaryJute
 package import AviaryRecords
 internal import EnsemblePlan
 package import Ensembles

@@ -3,6 +3,7 @@
 
 internal import AviaryClient
 internal import AviaryRecords
+import Configuration
 internal import EnsemblePlan
 internal import Ensembles
 import Messages

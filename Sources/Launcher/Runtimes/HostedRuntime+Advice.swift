@@ -2,8 +2,10 @@
 
 import AviaryRecords
 import EnsemblePlan
+import Ensembles
 import Messages
 import ServerHosts
+import Specs
 
 extension HostedRuntime: ChangeAdvice {
     var status: Message { "\(run: .status)" }

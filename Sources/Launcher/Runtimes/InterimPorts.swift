@@ -1,4 +1,5 @@
 internal import AviaryRecords
+import Ensembles
 internal import Specs
 
 /// The ports of new servers whose desired client ports still belong to servers that leave.

@@ -5,6 +5,7 @@ internal import EnsemblePlan
 import Ensembles
 import Messages
 package import Reconciler
+import ServerHosts
 package import Specs
 
 /// The result of a leader move.

@@ -2,6 +2,7 @@ package import Ensembles
 package import Messages
 package import Reconciler
 import ServerHosts
+import Specs
 import SystemCalls
 
 /// An ensemble of this launcher, as a supervisor sees it.

@@ -27,8 +27,9 @@ package struct SpecMistakes {
                 "The file is empty. The shortest spec is: servers: 3", line: 1, column: 1)
         }
         guard let setting = contents.firstIndex(where: isSetting) else { return nil }
-        return problem(
-            "This is a zoo.cfg. Make a spec of it: aviary import \((file.isEmpty ? "FILE" : ShellWord.quoted(file)))",
+        let remedy = Remedy(.import, [file.isEmpty ? "FILE" : ShellWord.quoted(file)])
+return problem(
+"This is a zoo.cfg. Make a spec of it: " + remedy.command(),
             line: max(first, setting) + 1, column: 1)
     }
 

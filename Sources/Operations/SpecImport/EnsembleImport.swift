@@ -2,6 +2,7 @@
 
 package import AviaryClient
 internal import AviaryRecords
+import Configuration
 package import Messages
 package import Specs
 

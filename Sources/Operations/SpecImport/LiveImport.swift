@@ -4,6 +4,8 @@
 internal import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
+import Configuration
+import EnsemblePlan
 import Messages
 internal import ServerProbes
 internal import Specs

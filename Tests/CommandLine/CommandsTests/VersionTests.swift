@@ -1,7 +1,7 @@
 import Testing
 
 @testable import Commands
-@testable import ServerHosts
+@testable import Takeover
 
 @Test func `the version names a tag before the commit`() {
     #expect(AviaryCommand.origin(commit: "1a2b", tag: "") == "commit 1a2b")

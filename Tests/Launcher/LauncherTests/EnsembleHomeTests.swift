@@ -45,7 +45,7 @@ private func withHome(_ names: [String], _ body: (EnsembleHome) throws -> Void) 
         let several = #expect(throws: LauncherError.self) { try home.find(nil) }
         #expect(several?.description.contains("orders, users") == true)
         #expect(several?.description.contains("--ensemble NAME") == true)
-        #expect(several?.kind == .misused)
+        #expect(several?.code == .misused)
         let unknown = #expect(throws: LauncherError.self) { try home.find("order") }
         #expect(unknown?.description.contains("Did you mean orders?") == true)
     }

@@ -143,10 +143,10 @@ private func mode(_ path: String) throws -> Int {
 }
 
 @Test func `signals are sent to other platforms by name`() {
-    for number in [SIGTERM, SIGKILL, SIGSTOP, SIGCONT, 0] {
-        #expect(SignalName.of(number).flatMap { SignalName.number($0) } == number)
-    }
-    #expect(SignalName.number("19") == nil)
+    for signal in [Signal.terminate, .kill, .stop, .resume, .probe] {
+#expect(signal.name.flatMap { Signal(name: $0) } == signal)
+}
+#expect(Signal(name: "19") == nil)
 }
 
 @Test func `an unreachable host causes only one finding, without a repair`() {

@@ -90,7 +90,7 @@ import Testing
     }
 
     @Test(.enabled(if: FileManager.default.fileExists(atPath: "/proc/self/stat")))
-    func `running scripts are found`() {
+    func `running scripts are found`() throws {
         let script = "while :; do sleep 0.1; done"
         let pid = try Processes.spawn("/bin/sh", ["-c", script], [])
         defer { kill(pid, SIGKILL) }

@@ -43,7 +43,7 @@ struct BackupCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard directory != nil || command != nil && !status else {
-            throw ValidationError("name the folder of the backup: aviary backup DIR")
+            throw ValidationError("name the folder of the backup: " + Remedy(.backup, ["DIR"]).command())
         }
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsembleDoctor
+import Formats
 import Messages
 
 /// The text that shows findings to people.

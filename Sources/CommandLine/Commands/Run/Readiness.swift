@@ -57,7 +57,7 @@ struct Readiness {
         let show = isDetached ? output.show : output.showAndGoOn
         let console = console()
         let hint = console.map { place in
-            "Console: \(place.address ?? "type 'aviary console'")\n"
+            "Console: \(place.address ?? "type '\(Remedy(.console).command())'")\n"
         }
         show(
             status.json().adding([

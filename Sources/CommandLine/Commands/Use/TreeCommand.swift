@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryRecords
+import Formats
 import Messages
 import SystemCalls
 import TreeFiles

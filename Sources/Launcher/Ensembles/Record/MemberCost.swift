@@ -1,7 +1,10 @@
 // How a change of members affects the number of servers that may fail.
 
+import AviaryRecords
 import Configuration
+import Formats
 package import Messages
+import ServerHosts
 internal import Specs
 
 /// The number of voting servers before and after a change, and how many of them may fail.

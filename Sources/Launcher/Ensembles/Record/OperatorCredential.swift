@@ -1,5 +1,7 @@
 // The credential that may change the members: every user who can read its file has this right.
 
+import AviaryJute
+import AviaryRecords
 internal import EnsemblePlan
 package import Messages
 internal import ServerCore

@@ -1,6 +1,6 @@
 // The binaries or images that the servers of an ensemble are started from.
 
-package import Specs
+import Specs
 
 extension EnsembleSpec {
     /// The binaries (or images) of the servers, each with its servers; the most common one comes

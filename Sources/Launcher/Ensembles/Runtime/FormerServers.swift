@@ -1,6 +1,9 @@
 // What happens to the files of former members.
 
+import AviaryRecords
+import EnsemblePlan
 internal import ServerHosts
+import Specs
 internal import Storage
 
 extension ManagedEnsemble {

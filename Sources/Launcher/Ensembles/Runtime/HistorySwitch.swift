@@ -2,6 +2,7 @@
 
 internal import AviaryRecords
 package import ServerHosts
+import Specs
 package import Storage
 
 /// The switch of one server to another history.

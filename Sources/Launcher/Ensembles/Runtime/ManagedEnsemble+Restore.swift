@@ -4,6 +4,7 @@
 internal import AviaryRecords
 package import Messages
 internal import ServerHosts
+import Specs
 package import Storage
 
 extension EnsembleFolder {

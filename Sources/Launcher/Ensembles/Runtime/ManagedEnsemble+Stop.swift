@@ -1,6 +1,7 @@
 // Stops servers, and removes what they leave behind. Nothing is removed while its server may still
 // run.
 
+import EnsemblePlan
 package import Messages
 internal import ServerHosts
 import Specs

@@ -1,4 +1,5 @@
 import Configuration
+import EnsemblePlan
 import Messages
 package import ServerHosts
 internal import ServerProbes

@@ -5,6 +5,7 @@ import Configuration
 import Messages
 internal import ServerHosts
 internal import ServerProbes
+import Specs
 
 /// The client addresses of an ensemble's servers, and which of them another program uses now.
 struct OwnAddresses {

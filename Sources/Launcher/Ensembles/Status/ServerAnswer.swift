@@ -5,6 +5,7 @@ package import AviaryRecords
 internal import Configuration
 package import ServerHosts
 package import ServerProbes
+import Specs
 internal import Storage
 
 /// A server that is asked for its state.

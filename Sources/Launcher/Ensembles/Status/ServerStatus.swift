@@ -4,6 +4,8 @@ internal import AviaryRecords
 internal import Configuration
 package import ServerHosts
 package import ServerProbes
+import Specs
+import Storage
 
 /// The state of one server at a moment.
 package struct ServerStatus: Sendable {

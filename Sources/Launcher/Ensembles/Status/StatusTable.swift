@@ -1,6 +1,9 @@
 // The status as a table for people: one row per server, and as many columns as fit the terminal.
 
+import Configuration
 import Formats
+import Messages
+import ServerProbes
 
 /// Formats the status of an ensemble as a table.
 package struct StatusTable {

@@ -1,6 +1,7 @@
 import Formats
 internal import ServerHosts
 internal import ServerProbes
+import Specs
 
 /// Asks the servers of an ensemble at their admin ports, as their administrator.
 ///

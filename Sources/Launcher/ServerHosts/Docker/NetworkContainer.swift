@@ -2,6 +2,7 @@
 // and most of their ports are not published.
 
 package import Messages
+import Specs
 
 /// A container in the network of an ensemble, in which a command runs a part of its work.
 ///

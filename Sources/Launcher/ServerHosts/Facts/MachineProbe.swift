@@ -1,3 +1,4 @@
+import AviaryJute
 import Configuration
 package import Specs
 internal import Storage

@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Configuration
 package import Specs
 
 extension EnsembleSpec {

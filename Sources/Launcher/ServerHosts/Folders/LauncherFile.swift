@@ -1,5 +1,6 @@
 // The launcher's own small files. They are replaced as a whole, and only their owner can read them.
 
+import AviaryJute
 package import Storage
 import SystemCalls
 

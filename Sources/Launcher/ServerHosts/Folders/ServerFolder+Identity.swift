@@ -1,4 +1,5 @@
 internal import AviaryRecords
+import Specs
 package import Storage
 
 // The identity in a server's data directories. The server itself writes it, and refuses the data of

@@ -1,7 +1,9 @@
 // Servers of this machine that listen for clients at one address instead of all.
 
+import AviaryJute
 internal import AviaryRecords
 import Configuration
+import Specs
 
 extension ServerFolder {
     /// The address at which the client port is open, or will be after a start; nil is every

@@ -3,6 +3,7 @@
 package import AviaryRecords
 import Configuration
 package import EnsemblePlan
+import Specs
 import Storage
 
 extension ServerFolder {

@@ -1,4 +1,5 @@
 import Messages
+import Specs
 internal import Synchronization
 import SystemCalls
 

@@ -1,5 +1,7 @@
 package import Formats
 package import Messages
+import Specs
+import Storage
 
 /// A line of a server's log.
 package struct LogLine: Sendable {

@@ -1,6 +1,7 @@
 // How child processes have ended, for messages about servers that do not run.
 
 package import Messages
+import ServerProbes
 package import Storage
 internal import Synchronization
 package import SystemCalls

@@ -1,6 +1,7 @@
 import Configuration
 import Messages
 import ServerProbes
+import Specs
 import Storage
 import SystemCalls
 

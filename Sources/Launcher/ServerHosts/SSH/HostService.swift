@@ -1,6 +1,7 @@
 // The other end of SSHHost: this program on a host. Over ssh it gets commands for files and
 // processes. It knows nothing of ensembles; only the launcher does.
 
+import AviaryJute
 import Messages
 internal import ServerProbes
 internal import Specs

@@ -1,5 +1,6 @@
 // The files of another host, for the storage layer. Every operation is a question to the host.
 
+import AviaryJute
 internal import Storage
 
 /// The files of a host.

@@ -4,6 +4,7 @@ internal import Configuration
 internal import Dispatch
 package import Formats
 internal import ServerProbes
+import Specs
 internal import Synchronization
 import SystemCalls
 

@@ -2,6 +2,7 @@
 
 internal import AviaryRecords
 package import Ensembles
+import Formats
 internal import Messages
 
 extension ManagedEnsemble {

@@ -3,6 +3,7 @@
 package import AviaryRecipes
 package import AviaryRecords
 import Messages
+import ServerHosts
 
 extension LeasedCommand {
     /// A command that runs for so long has started well.

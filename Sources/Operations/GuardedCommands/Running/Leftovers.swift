@@ -1,4 +1,5 @@
 import Messages
+import ServerHosts
 import SystemCalls
 
 /// Ends what is left of a command if its guard was killed, or could not end everything.

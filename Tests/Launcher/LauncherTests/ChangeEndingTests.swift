@@ -6,7 +6,6 @@ import Foundation
 import SystemCalls
 import Testing
 
-@testable import Commands
 @testable import EnsemblePlan
 @testable import Ensembles
 @testable import Runtimes
@@ -64,7 +63,7 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
     let thread = OwnThread("measure")
     let names = await Task(executorPreference: thread) {
         var names = [OwnThread.current]
-        await thread.pause(milliseconds: 1)
+        await thread.sleep(milliseconds: 1)
         names.append(OwnThread.current)
         return names
     }.value
@@ -105,7 +104,7 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
         atPath: server.path, withIntermediateDirectories: true)
     try "an old line - ERROR - the disk is full\n".write(
         toFile: server.logPath, atomically: false, encoding: .utf8)
-    #expect(MergedLog.reason(of: server).contains("the disk is full"))
+    #expect(MergedLog.reason(of: server).plainText.contains("the disk is full"))
     try server.markLog()
     #expect(MergedLog.reason(of: server) == "it has said nothing since it was started")
     let log = try #require(FileHandle(forWritingAtPath: server.logPath))
@@ -117,7 +116,7 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
             == "/bin/cat ended: cat: server: No such file or directory")
     try "cut off - WARN - a new log\n".write(
         toFile: server.logPath, atomically: false, encoding: .utf8)
-    #expect(MergedLog.reason(of: server).contains("a new log"))
+    #expect(MergedLog.reason(of: server).plainText.contains("a new log"))
 }
 
 @Test func `an abandoned change lists what was desired but not done`() {
@@ -201,16 +200,16 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
     for mark in ["a", "b"] {
         let before = try folder.loadWanted()
         try desired.roll([1], binary: nil, mark: mark)
-        let runtime = try ManagedRuntime(folder, to: desired.spec, binary: "/bin/true")
-        try runtime.begin()
+        let store = try FolderStore(folder, to: desired.spec, holding: nil) { _ in }
+        try store.begin()
         #expect(try folder.loadWanted() == before)
-        #expect(runtime.leftover.contains("an earlier change") == (before != nil))
-        try runtime.saveDesired()
+        #expect(store.leftover.plainText.contains("an earlier change") == (before != nil))
+        try store.saveDesired()
         #expect(try folder.loadWanted()?.servers[0].rollMark == mark)
-        #expect(runtime.leftover.contains("this change stay on record"))
-        try runtime.dropDesired()
+        #expect(store.leftover.plainText.contains("this change stay on record"))
+        try store.dropDesired()
         #expect(try folder.loadWanted() == before)
-        runtime.end()
+        store.end()
         try folder.saveWanted(desired.spec)
     }
 }
@@ -230,15 +229,8 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
     #expect(try folder.loadWanted() == nil && folder.load() == desired.spec)
 }
 
-@Test func `the progress line shows how many transactions a joining server is behind`() throws {
-    let step = ChangeStep.awaitSync(ServerID(4))
-    let text = "  wait until server 4 has all data of the leader"
-    #expect(ChangeProgressView.awaited(step, lag: nil) == text)
-    #expect(ChangeProgressView.awaited(step, lag: 0) == text)
-    #expect(ChangeProgressView.awaited(step, lag: 1) == text + ", 1 transaction behind")
-    #expect(ChangeProgressView.awaited(step, lag: 30_000) == text + ", 30000 transactions behind")
-    // The lag comes from the zxids of both servers; in a new epoch, all of the leader's
-    // transactions are missing.
+@Test func `the lag of a server comes from its zxid and that of the leader`() throws {
+    // In a new epoch, all of the leader's transactions are missing.
     let zxids = ["0x100000005", "0x100000012", "0x200000001"].map {
         ServerSummary("Zookeeper version: 1\nZxid: \($0)\nMode: follower\n").zxid
     }
