@@ -170,8 +170,8 @@ let package = Package(
         module(
             "Launcher/Specs",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats",
-                "Messages", "Storage", "YAML",
+                "AviaryRecords", "Configuration", "EnsemblePlan", "Formats", "Messages", "Storage",
+                "YAML",
             ]),
         // The files and processes of servers: on this machine, in containers and on other hosts
         module(
@@ -210,8 +210,8 @@ let package = Package(
         module(
             "Operations/ContainerImage",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "Messages", "ServerDriver",
-                "ServerHosts", "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "AviaryRecords", "Configuration", "Messages", "ServerDriver", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // Specs from the configuration files of Apache ZooKeeper, or from a running ensemble
         module(
@@ -224,33 +224,32 @@ let package = Package(
         module(
             "Operations/Takeover",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "ContainerImage", "EnsemblePlan",
-                "Ensembles", "Formats", "Messages", "Runtimes", "ServerDriver", "ServerHosts",
-                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls",
+                "AviaryRecords", "Configuration", "ContainerImage", "EnsemblePlan", "Ensembles",
+                "Formats", "Messages", "Runtimes", "ServerDriver", "ServerHosts", "ServerProbes",
+                "SpecImport", "Specs", "Storage", "SystemCalls",
             ]),
         // Running copies of an ensemble's history
         module(
             "Operations/Backups",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "DataHistory", "EnsemblePlan",
-                "Ensembles", "Formats", "Messages", "ServerCore", "ServerDriver", "ServerHosts",
-                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Tree",
+                "AviaryJute", "AviaryRecords", "Configuration", "DataHistory", "Ensembles",
+                "Formats", "Messages", "ServerDriver", "ServerHosts", "ServerProbes", "SpecImport",
+                "Specs", "Storage", "SystemCalls",
             ]),
         // Subtrees as files: export, comparison and import; and the changes of a subtree
         module(
             "Operations/TreeFiles",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "DataHistory",
-                "EnsemblePlan", "Formats", "GuardedCommands", "Messages", "ServerHosts", "Specs",
-                "Storage", "SystemCalls",
+                "Formats", "GuardedCommands", "Messages", "ServerHosts", "Storage", "SystemCalls",
             ]),
         // Restore to a past moment, and recovery after the loss of a majority
         module(
             "Operations/EnsembleRecovery",
             [
                 "AviaryClient", "AviaryRecords", "Backups", "Configuration", "DataHistory",
-                "EnsemblePlan", "Ensembles", "Formats", "Messages", "Salvage", "ServerHosts",
-                "ServerProbes", "Specs", "Storage", "SystemCalls", "TreeFiles",
+                "Ensembles", "Formats", "Messages", "Salvage", "ServerHosts", "ServerProbes",
+                "Specs", "Storage", "SystemCalls", "TreeFiles",
             ]),
         // The temporary ensemble of `aviary test`, and the faults of `--chaos`
         module(
@@ -263,16 +262,16 @@ let package = Package(
         module(
             "Operations/Manifests",
             [
-                "AviaryJute", "Configuration", "ContainerImage", "EnsemblePlan", "Ensembles",
-                "Formats", "Messages", "ServerHosts", "Specs",
+                "Configuration", "ContainerImage", "Ensembles", "Formats", "Messages",
+                "ServerHosts", "Specs",
             ]),
         // Finds what is wrong with an ensemble, and repairs what is safe
         module(
             "Operations/EnsembleDoctor",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecords", "Backups", "Configuration",
-                "EnsemblePlan", "Ensembles", "Formats", "Messages", "ServerDriver", "ServerHosts",
-                "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "AviaryClient", "AviaryRecords", "Backups", "Configuration", "Ensembles", "Formats",
+                "Messages", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "SystemCalls",
             ]),
         // Finds the console of an ensemble, relays a port to it, and opens it in a browser
         module(
@@ -410,8 +409,8 @@ let package = Package(
             "CommandLine/CommandsTests",
             [
                 "ArgumentParser", "AviaryJute", "AviaryRecords", "Commands", "Configuration",
-                "EnsemblePlan", "Ensembles", "Formats", "Messages", "Runtimes", "ServerCore",
-                "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "EnsemblePlan", "Ensembles", "Formats", "Messages", "ServerCore", "ServerDriver",
+                "ServerProbes", "Storage", "Takeover",
             ]),
         tests(
             "CommandLine/InteractiveShellTests",

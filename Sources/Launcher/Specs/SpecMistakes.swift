@@ -3,6 +3,7 @@
 
 import Configuration
 import Formats
+import Messages
 
 /// Explains the mistakes in a text that should be a spec.
 package struct SpecMistakes {
@@ -28,8 +29,8 @@ package struct SpecMistakes {
         }
         guard let setting = contents.firstIndex(where: isSetting) else { return nil }
         let remedy = Remedy(.import, [file.isEmpty ? "FILE" : ShellWord.quoted(file)])
-return problem(
-"This is a zoo.cfg. Make a spec of it: " + remedy.command(),
+        return problem(
+            "This is a zoo.cfg. Make a spec of it: " + remedy.command(),
             line: max(first, setting) + 1, column: 1)
     }
 

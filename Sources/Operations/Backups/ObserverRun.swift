@@ -1,5 +1,5 @@
-internal import ServerDriver
 internal import Dispatch
+internal import ServerDriver
 internal import Storage
 internal import Synchronization
 

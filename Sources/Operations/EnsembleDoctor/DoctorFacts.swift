@@ -1,5 +1,5 @@
-internal import Ensembles
 package import AviaryRecords
+internal import Ensembles
 package import ServerHosts
 
 /// The state of an ensemble.

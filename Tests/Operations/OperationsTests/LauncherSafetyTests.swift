@@ -144,9 +144,9 @@ private func mode(_ path: String) throws -> Int {
 
 @Test func `signals are sent to other platforms by name`() {
     for signal in [Signal.terminate, .kill, .stop, .resume, .probe] {
-#expect(signal.name.flatMap { Signal(name: $0) } == signal)
-}
-#expect(Signal(name: "19") == nil)
+        #expect(signal.name.flatMap { Signal(name: $0) } == signal)
+    }
+    #expect(Signal(name: "19") == nil)
 }
 
 @Test func `an unreachable host causes only one finding, without a repair`() {

@@ -26,7 +26,9 @@ import Testing
         let pipe = Pipe()
         let script = "trap 'sleep 0.2; exit' TERM; echo; while :; do sleep 0.05; done"
         let output = pipe.fileHandleForWriting.fileDescriptor
-        guard let pid = try? Processes.spawn("/bin/sh", ["-c", script], [(output, 1)]) else { preconditionFailure("/bin/sh cannot be started") }
+        guard let pid = try? Processes.spawn("/bin/sh", ["-c", script], [(output, 1)]) else {
+            preconditionFailure("/bin/sh cannot be started")
+        }
         // It can catch the signal now.
         _ = pipe.fileHandleForReading.readData(ofLength: 1)
         return pid

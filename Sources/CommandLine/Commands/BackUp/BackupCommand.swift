@@ -43,7 +43,8 @@ struct BackupCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard directory != nil || command != nil && !status else {
-            throw ValidationError("name the folder of the backup: " + Remedy(.backup, ["DIR"]).command())
+            throw ValidationError(
+                "name the folder of the backup: " + Remedy(.backup, ["DIR"]).command())
         }
     }
 

@@ -21,4 +21,4 @@ extension EnsembleSpec {
         }.map(\.element)
     }
 
-    }
+}

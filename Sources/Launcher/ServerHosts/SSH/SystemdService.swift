@@ -114,10 +114,11 @@ package struct SystemdService {
     func start(_ binary: String, _ variables: [String]) throws {
         guard installed == nil || isInstalled else {
             throw LauncherError(
-                "\(file) exists, but the launcher did not write it (" ++ "'\(run: .render, "systemd")' writes "
-                    + "units of this name). Its server may run with its own data. Give this "
-                    + "ensemble another name, or move that server's data and then type on that "
-                    + "host: systemctl disable --now \(name); rm \(file)")
+                "\(file) exists, but the launcher did not write it ("
+                    ++ "'\(run: .render, "systemd")' writes "
+                    ++ "units of this name). Its server may run with its own data. Give this "
+                    ++ "ensemble another name, or move that server's data and then type on that "
+                    ++ "host: systemctl disable --now \(name); rm \(file)")
         }
         let version = SystemdService.version(Command.run(["systemctl", "--version"]).output)
         try AtomicFile.write(
