@@ -1,4 +1,4 @@
-package import AviaryJute
+import AviaryJute
 package import AviaryRecords
 
 /// Helpers for hosts as users write them: names, IPv4 and IPv6 addresses.
