@@ -29,7 +29,7 @@ package struct SpecVisit {
 
     /// Collects the present facts.
     mutating func facts() async throws -> DoctorFacts {
-        let obstacles = spec.runtime == .external ? [] : prepare()
+        let found = spec.runtime == .external ? Obstacles() : prepare()
         var facts = DoctorFacts(
             ensemble: spec.name, wanted: try spec.membership(), servers: [])
         facts.specFile = file
@@ -46,24 +46,36 @@ package struct SpecVisit {
             facts.identity = home.folder(spec.name).identity
             facts.servers = folders.map { observePlanned($0) }
             rehearse(&facts)
-            let taken = facts.servers.flatMap(\.takenPorts).map { "port \($0.port)," }
-            facts.obstacles = obstacles.filter { text in !taken.contains { text.contains($0) } }
+            // A taken port that has a finding of its own is no further obstacle.
+            let known = Set(facts.servers.flatMap(\.takenPorts).map(\.port))
+            facts.obstacles = found.texts.filter { !known.contains($0.port ?? 0) }.map(\.text)
+            if found.isStartable {
+                let ensemble = ManagedEnsemble(checking: spec, in: home.folder(spec.name))
+                facts.obstacles += ensemble.obstacles(knownPorts: known)
+            }
         }
         return facts
+    }
+
+    private struct Obstacles {
+        /// Each with the port that is taken, if that is the reason.
+        var texts: [(port: Int?, text: String)] = []
+        /// Whether the start of the servers can be tried.
+        var isStartable = false
     }
 
     /// Gives the spec the ids, ports and addresses of the existing ensemble.
     ///
     /// Returns why `up` would fail.
-    private mutating func prepare() -> [String] {
+    private mutating func prepare() -> Obstacles {
         let folder = home.folder(spec.name)
-        var obstacles: [String] = []
+        var found = Obstacles(isStartable: binary != nil)
         do {
             if let known = try folder.load() {
                 // Other servers are no obstacle: `apply` changes the members.
                 if folder.servers(of: spec, differFrom: known) == nil {
                     do { _ = try ManagedEnsemble(spec, in: folder, binary: binary ?? "") } catch {
-                        obstacles.append(String(describing: error))
+                        found.texts.append((nil, String(describing: error)))
                     }
                 }
                 spec = folder.startable(folder.meaning(of: spec), known: known).spec
@@ -77,20 +89,20 @@ package struct SpecVisit {
                         guard spec.runtime == .process, MachineProbe.isTaken(port) else {
                             continue
                         }
-                        obstacles.append(
+                        let text =
                             "port \(port), a port of server \(server.id), is taken by another "
-                                + "program: 'ss -tanp sport = :\(port)' shows it")
+                            + "program: 'ss -tanp sport = :\(port)' shows it"
+                        found.texts.append((port, text))
                     }
                     spec.servers[index].arePortsChosen = true
                 }
             } else {
                 // The finding about its hosts explains it.
-                guard SpecVisit.problemOfHosts(spec) == nil else { return [] }
+                guard SpecVisit.problemOfHosts(spec) == nil else { return Obstacles() }
                 spec = spec.closedByDefault()
             }
-        } catch { return [String(describing: error)] }
-        guard binary != nil else { return obstacles }
-        return obstacles + ManagedEnsemble(checking: spec, in: folder).obstacles()
+        } catch { return Obstacles(texts: [(nil, String(describing: error))]) }
+        return found
     }
 
     private var folders: [ServerFolder] {

@@ -208,8 +208,8 @@ package struct ManagedEnsemble {
 
     /// Returns why the servers that do not run could not start now.
     ///
-    /// Nothing is started, and no port stays reserved.
-    package func obstacles() -> [String] {
+    /// Nothing is started, and no port stays reserved. `knownPorts` are known to be taken.
+    package func obstacles(knownPorts: Set<Int>) -> [String] {
         var trial = self
         let servers = servers
         if spec.runtime == .ssh { return servers.hostObstacles }
@@ -228,7 +228,11 @@ package struct ManagedEnsemble {
             do throws(LauncherError) {
                 let mayMove = isNew && !server.server.arePortsChosen
                 for each in try trial.reserve(place, mayMove: mayMove) { each.socket.close() }
-            } catch { note(error.description) }
+            } catch {
+                if knownPorts.isDisjoint(with: server.server.ports.ofTheEnsemble) {
+                    note(error.description)
+                }
+            }
             if spec.runtime == .process,
                 let problem = Recovery.problem(
                     ofSnapshotsIn: server.dataDirectory + "/version-2", of: server.fileSystem)
