@@ -2,10 +2,11 @@
 // point of its way, a quorum is up to date.
 
 import AviaryRecords
+import Configuration
 import Testing
 
-@testable import Runtimes
 @testable import EnsemblePlan
+@testable import Runtimes
 
 /// The old members, the leader, and the new members.
 private let changes: [(from: Membership, leader: Int64, to: Membership)] = [

@@ -3,6 +3,7 @@
 import AviaryRecords
 import Formats
 import Foundation
+import Messages
 import SystemCalls
 import Testing
 

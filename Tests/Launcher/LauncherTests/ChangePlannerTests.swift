@@ -3,6 +3,7 @@
 import AviaryJute
 import AviaryRecords
 import Configuration
+import Messages
 import Testing
 
 @testable import EnsemblePlan
@@ -204,7 +205,7 @@ func `with too few participants, a restart needs an accepted outage`(count: Int6
     view.update(ServerID(1)) { $0.isCurrent = false }
     let refused = try #require(ChangePlan.make(view, goal(few)))
     #expect(refused.entries == [])
-    #expect(refused.obstacle?.advice.contains("--accept-outage") == true)
+    #expect(refused.obstacle?.advice.plainText.contains("--accept-outage") == true)
     let accepted = ChangePlan.make(view, ChangeGoal(members: few, isOutageAccepted: true))
     let first = count == 2 ? ["hand-over 2"] : []
     #expect(words(accepted) == first + ["restart 1", "await-sync 1"])

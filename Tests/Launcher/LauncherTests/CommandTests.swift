@@ -61,7 +61,7 @@ private func withFolder(_ body: (String) throws -> Void) throws {
         return
     }
     let bytes = [UInt8](repeating: 0, count: 1 << 20)
-    #expect(!HostConnection.send(bytes, to: child.input, seconds: 0.3))
+    #expect(!StreamSocket.sendAll(bytes, to: child.input, seconds: 0.3))
 }
 
 @Test func `sending to a program that has ended fails without a signal`() {
@@ -71,7 +71,7 @@ private func withFolder(_ body: (String) throws -> Void) throws {
     }
     let isHeard = (0..<60_000).contains { _ in
         MonotonicClock.sleep(milliseconds: 1)
-        return !HostConnection.send([1], to: child.input, seconds: 60)
+        return !StreamSocket.sendAll([1], to: child.input, seconds: 60)
     }
     #expect(isHeard)
 }

@@ -1,6 +1,7 @@
 // Commands that edit the desired state, and saved plans.
 
 import AviaryRecords
+import Formats
 import Messages
 import Testing
 

@@ -123,6 +123,6 @@ private func temporary(_ name: String) -> String {
             id: ServerID(2), isRunning: true, mode: .leader, isSynced: true, files: .former))
     view.confirmedVersion = 7
     let plan = ChangePlan.make(view, goal(members([1])))
-    #expect(plan?.obstacle?.advice.contains("aviary cli") ?? false)
+    #expect(plan?.obstacle?.advice.plainText.contains("aviary cli") ?? false)
     #expect(words(plan).last == "await-quorum")
 }

@@ -1,12 +1,14 @@
 // The operator's credential, and what servers know about it.
 
 import AviaryRecords
+import Configuration
 import Foundation
+import Messages
 import Storage
 import Testing
 
-@testable import Ensembles
 @testable import EnsemblePlan
+@testable import Ensembles
 @testable import ServerHosts
 @testable import Specs
 

@@ -37,7 +37,9 @@ private final class Owners: Sendable {
         guard worker > 0 else {
             // Each address in turn: the next move begins at a socket that an earlier one made.
             for turn in 0..<2_000 {
-                guard reservation.move(to: turn % 2 == 0 ? "127.0.0.1" : "0.0.0.0") else { break }
+                do { try reservation.move(to: turn % 2 == 0 ? "127.0.0.1" : "0.0.0.0") } catch {
+                    break
+                }
             }
             return isMoved.store(true, ordering: .sequentiallyConsistent)
         }
@@ -51,5 +53,5 @@ private final class Owners: Sendable {
         }
     }
     #expect(thefts.load(ordering: .sequentiallyConsistent) == 0)
-    #expect(reservation.move(to: "127.0.0.1"))
+    try reservation.move(to: "127.0.0.1")
 }

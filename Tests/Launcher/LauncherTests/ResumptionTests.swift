@@ -2,6 +2,7 @@
 
 import AviaryRecords
 import Configuration
+import Formats
 import Messages
 import Testing
 

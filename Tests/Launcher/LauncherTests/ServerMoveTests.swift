@@ -3,6 +3,8 @@
 
 import AviaryJute
 import AviaryRecords
+import Configuration
+import Messages
 import Testing
 
 @testable import EnsemblePlan
@@ -89,7 +91,7 @@ func `an interrupted move continues, and never starts an id on two hosts`()
     }
     let plan = try #require(ChangePlan.make(view, wanted))
     #expect(plan.entries.isEmpty)
-    #expect(plan.obstacle?.advice.contains("a new id") ?? false)
+    #expect(plan.obstacle?.advice.plainText.contains("a new id") ?? false)
     // The same is true if the server had left before.
     view.committed?.members.removeLast()
     #expect(ChangePlan.make(view, wanted)?.obstacle != nil)

@@ -1,6 +1,7 @@
 // A spec that is older than replacements of servers still means the same ensemble.
 
 import Foundation
+import Messages
 import Testing
 
 @testable import Ensembles

@@ -1,5 +1,6 @@
 // The spec of a running ensemble, the file that it came from, and ids that were used before.
 
+import Formats
 import Foundation
 import Messages
 import Testing

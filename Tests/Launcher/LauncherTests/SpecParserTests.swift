@@ -3,6 +3,7 @@
 import AviaryJute
 import AviaryRecords
 import Foundation
+import ServerHosts
 import Testing
 
 @testable import EnsemblePlan

@@ -20,7 +20,7 @@ private func withScript(_ text: String, _ body: (LocalProcess, String) throws ->
     let process = LocalProcess(path: folder, id: 1)
     try process.start(script, [])
     defer {
-        _ = try? process.signal(SIGKILL)
+        _ = try? process.signal(.kill)
         try? FileManager.default.removeItem(atPath: folder)
     }
     try body(process, folder)
@@ -47,7 +47,7 @@ private func number(in file: String) -> Int32? {
         let child = try #require(number(in: folder + "/child"))
         let script = try #require(process.pid)
         #expect(script != child)
-        #expect(try process.signal(SIGTERM))
+        #expect(try process.signal(.terminate))
         #expect(eventually { process.pid == nil })
         #expect(kill(child, 0) != 0 || LockHolders.member(ofGroup: script) == nil)
     }
@@ -63,7 +63,7 @@ private func number(in file: String) -> Int32? {
             kill(script, SIGKILL)
             let child = number(in: folder + "/child")
             #expect(eventually { process.pid == child })
-            #expect(try process.signal(SIGTERM))
+            #expect(try process.signal(.terminate))
             #expect(eventually { process.pid == nil })
         }
     }
@@ -77,10 +77,10 @@ private func number(in file: String) -> Int32? {
         try withScript(text) { process, folder in
             #expect(eventually { number(in: folder + "/child") != nil })
             let script = try #require(process.pid)
-            #expect(try process.signal(SIGTERM))
+            #expect(try process.signal(.terminate))
             #expect(eventually { process.pid != script })
             #expect(process.pid != nil)
-            #expect(try process.signal(SIGKILL))
+            #expect(try process.signal(.kill))
             #expect(eventually { process.pid == nil })
             #expect(eventually { LockHolders.member(ofGroup: script) == nil })
         }
