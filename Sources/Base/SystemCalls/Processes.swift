@@ -93,14 +93,9 @@ package enum Processes {
         }
         // The launcher ignores or blocks these signals to end a command cleanly. Its children must
         // not.
-        var defaults = sigset_t()
-        unsafe sigemptyset(&defaults)
-        for signal in [.interrupt, .terminate, .brokenPipe] + more {
-            unsafe sigaddset(&defaults, signal.number)
-        }
+        var defaults = signalSet([.interrupt, .terminate, .brokenPipe] + more)
         unsafe posix_spawnattr_setsigdefault(&attributes, &defaults)
-        var blocked = sigset_t()
-        unsafe sigemptyset(&blocked)
+        var blocked = signalSet([])
         unsafe posix_spawnattr_setsigmask(&attributes, &blocked)
         if let group { unsafe posix_spawnattr_setpgroup(&attributes, group) }
         // POSIX_SPAWN_SETPGROUP, SETSIGDEF and SETSIGMASK; and SETSID, which the headers hide.
@@ -138,6 +133,13 @@ package enum Processes {
         return try spawn(
             "/bin/sh", ["-c", #"exec "$0" "$@""#, binary] + arguments, adding: entries, inherited,
             sharesTerminal: true, resetting: more, group: group)
+    }
+
+    private static func signalSet(_ signals: [Signal]) -> sigset_t {
+        var all = sigset_t()
+        unsafe sigemptyset(&all)
+        for signal in signals { unsafe sigaddset(&all, signal.number) }
+        return all
     }
 
     /// Returns the environment with these variables, as C strings.

@@ -1,5 +1,5 @@
-internal import Ensembles
 package import EnsemblePlan
+internal import Ensembles
 package import Specs
 
 /// The content of a plan file: the desired spec, and the version that the plan was made for.

@@ -46,7 +46,9 @@ package enum SpecParser {
                 "an ensemble's name has letters, digits, '.', '_' and '-' only: \(named)",
                 at: fields["ensemble"] ?? root)
         }
-        let runtime = reader.word(fields["runtime"], "runtime", of: runtimes).flatMap(RuntimeKind.init) ?? .process
+        let runtime =
+            reader.word(fields["runtime"], "runtime", of: runtimes).flatMap(RuntimeKind.init)
+            ?? .process
         let listen = reader.listen(fields["listen"])
         reader.portBase = reader.base(fields["ports"])
         let config = reader.config(fields["config"])

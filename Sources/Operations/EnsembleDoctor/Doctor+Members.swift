@@ -190,7 +190,7 @@ extension Doctor {
                 Finding(
                     "change-interrupted", .warning, "a change was interrupted and is not complete",
                     remedy: "\(command(.apply))   # continues it; "
-                        ++ "\(command(.apply, "--abandon")) gives it up"))
+                        ++ "\(run: .apply, "--abandon", "-e", facts.ensemble) gives it up"))
         }
         return findings
     }

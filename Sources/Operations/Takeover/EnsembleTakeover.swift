@@ -148,7 +148,7 @@ package final class EnsembleTakeover {
                 else { throw error }
                 if !isSaid { note("\(error)\nWaiting until it answers") }
                 isSaid = true
-                try await Task.sleep(for: .milliseconds(200))
+                await OwnThread("takeover").sleep(milliseconds: 200)
             }
         }
     }

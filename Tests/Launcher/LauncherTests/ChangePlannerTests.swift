@@ -303,7 +303,7 @@ func `with too few participants, a restart needs an accepted outage`(count: Int6
         decision
             == .blocked(
                 reason: "server 2 is paused, so it cannot catch up with the leader",
-                advice: "aviary resume 2, and then the same again"))
+                advice: "\(run: .resume, 2), and then the same again"))
     // A server that must leave may stay paused.
     #expect(ChangePlanner.decide(view, goal(members([1, 3]))) == .step(.remove(ServerID(2))))
 }
@@ -325,7 +325,7 @@ func `with too few participants, a restart needs an accepted outage`(count: Int6
     view.update(ServerID(2)) { $0.isCurrent = false }
     desired.members = members([1, 2, 3])
     let obstacle = ChangePlan.make(view, desired)?.obstacle
-    #expect(obstacle?.advice == "aviary start 3, and then the same again")
+    #expect(obstacle?.advice.plainText == "aviary start 3, and then the same again")
     // A server that has died is started.
     view.update(ServerID(3)) { $0.isStoppedOnPurpose = false }
     #expect(deeds(ChangePlan.make(view, desired)).first == "start 3")

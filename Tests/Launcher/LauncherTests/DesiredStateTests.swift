@@ -225,7 +225,7 @@ private var elsewhere: EnsembleSpec {
         cost(3, 1).warning()
             == "With 1 voting server, none may fail (before this change: 1). Clients wait whenever "
             + "this server restarts.")
-    #expect(cost(3, 1).wayBack == "To have 3 voting servers again: aviary scale 3")
+    #expect(cost(3, 1).wayBack?.plainText == "To have 3 voting servers again: aviary scale 3")
     #expect(
         cost(3, 2).warning()
             == "With 2 voting servers, none may fail, the same as with 1 (before this change: 1). "

@@ -3,9 +3,9 @@
 import AviaryRecords
 import Testing
 
+@testable import EnsemblePlan
 @testable import Ensembles
 @testable import Runtimes
-@testable import EnsemblePlan
 @testable import Specs
 
 /// Returns the goal in which the servers `count + 1`, `count + 2` … replace the first `count`.

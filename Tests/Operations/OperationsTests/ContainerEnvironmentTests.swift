@@ -296,7 +296,7 @@ func `the same number for two servers is refused`(list: String, variables: [Stri
 
 @Test func `the documentation lists every variable`() throws {
     let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-.deletingLastPathComponent()
+        .deletingLastPathComponent()
         .appendingPathComponent("../../Documentation/CONTAINER.md")
     let text = try String(contentsOf: page, encoding: .utf8)
     for variable in ContainerVariable.all {

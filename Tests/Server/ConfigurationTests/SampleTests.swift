@@ -6,7 +6,7 @@ import Foundation
 import Testing
 
 private let sample = URL(filePath: #filePath).deletingLastPathComponent()
-.deletingLastPathComponent()
+    .deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent().appending(path: "conf/zoo_sample.cfg")
 
 @Test func `the sample configuration has the documented values`() throws {
