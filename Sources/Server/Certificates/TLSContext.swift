@@ -163,6 +163,10 @@ package final class TLSContext: Sendable {
         dialing.certificateVerification =
             settings.verifiesHost && trust?.isWhole != true
             ? .fullVerification : .noHostnameVerification
+        // A machine need not have CAs of its own, and a server that only accepts needs none.
+        if trust == nil, (try? NIOSSLContext(configuration: dialing)) == nil {
+            dialing.trustRoots = .certificates([])
+        }
         switch settings.peerCertificate {
         case .none: accepting.certificateVerification = .none
         case .want: accepting.certificateVerification = .optionalVerification

@@ -33,13 +33,26 @@ enum TLSFiles {
                 throw TLSProblem("the password of a PEM file can only be ASCII")
             }
             let text = pem(bytes)
-            let own = try NIOSSLPrivateKey(bytes: text, format: .pem) { setter in
+            let keyText = try keyBeside(path, text, in: fileSystem) ?? text
+            let own = try NIOSSLPrivateKey(bytes: keyText, format: .pem) { setter in
                 setter(password.utf8)
             }
             return TLSIdentity(key: own, chain: try NIOSSLCertificate.fromPEMBytes(text))
         } catch {
             throw TLSProblem("\(key)=\(path): \(error)")
         }
+    }
+
+    /// Returns `NAME.key` for a file `NAME.crt` without a key, as in a TLS secret of Kubernetes.
+    private static func keyBeside(
+        _ path: String, _ text: [UInt8], in fileSystem: any FileSystem
+    ) throws(StorageError) -> [UInt8]? {
+        let lines = text.split(separator: UInt8(ascii: "\n"))
+        let hasKey = lines.contains {
+            String(decoding: $0, as: UTF8.self).split(separator: " ").contains("PRIVATE")
+        }
+        guard path.hasSuffix(".crt"), !hasKey else { return nil }
+        return try AtomicFile.read(path.dropLast(3) + "key", in: fileSystem).map(pem)
     }
 
     private static func identity(_ store: JavaKeyStore) throws -> TLSIdentity {
