@@ -36,7 +36,7 @@ package struct NetworkAddress: Hashable, Sendable {
 
     /// Returns the addresses of a host; none if its name is unknown.
     package static func resolve(_ host: String, _ port: Int) -> [NetworkAddress] {
-        (try? resolve(host, port, version: nil, isNumeric: false)) ?? []
+        (try? resolve(KnownAddresses[host] ?? host, port, version: nil, isNumeric: false)) ?? []
     }
 
     @unsafe func call(_ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {

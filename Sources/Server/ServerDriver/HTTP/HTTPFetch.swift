@@ -40,6 +40,10 @@ struct HTTPFetch: Sendable {
     ///
     /// A larger response is an error.
     var sizeMax = 4 << 20
+    /// The CAs in place of those of this machine, without `tls`.
+    var trusted: NIOSSLContext?
+    /// Gets the body of a successful response as it arrives; then the response has none.
+    var receive: (@Sendable ([UInt8]) -> Void)?
 
     /// Sends the request.
     ///
@@ -86,7 +90,7 @@ struct HTTPFetch: Sendable {
         if isSecure { try pipeline.addHandler(secure(channel, refusal)) }
         try pipeline.addHandler(ResponseBound(sizeMax: sizeMax))
         try pipeline.addHTTPClientHandlers()
-        try pipeline.addHandler(ResponseCollector(head, body, response, refusal))
+        try pipeline.addHandler(ResponseCollector(head, body, response, refusal, receive))
     }
 
     private func secure(
@@ -96,7 +100,7 @@ struct HTTPFetch: Sendable {
         // An address is compared with the addresses in the certificate. TLS cannot request it as a
         // server name.
         return try NIOSSLClientHandler(
-            context: HTTPFetch.system.get(), serverHostname: isAddress ? nil : host)
+            context: trusted ?? HTTPFetch.system.get(), serverHostname: isAddress ? nil : host)
     }
 
     private var isAddress: Bool { (try? SocketAddress(ipAddress: host, port: 0)) != nil }
@@ -177,13 +181,15 @@ private final class ResponseCollector: ChannelInboundHandler {
     private let request: (head: HTTPRequestHead, body: ByteBuffer)
     private let response: EventLoopPromise<HTTPFetch.Response>
     private let refusal: CertificateRefusal
+    private let receive: (@Sendable ([UInt8]) -> Void)?
     private var collected = HTTPFetch.Response()
 
     init(
         _ head: HTTPRequestHead, _ body: ByteBuffer,
         _ response: EventLoopPromise<HTTPFetch.Response>,
-        _ refusal: CertificateRefusal
+        _ refusal: CertificateRefusal, _ receive: (@Sendable ([UInt8]) -> Void)?
     ) {
+        self.receive = receive
         self.request = (head, body)
         self.response = response
         self.refusal = refusal
@@ -204,6 +210,8 @@ private final class ResponseCollector: ChannelInboundHandler {
         case .head(let head):
             collected.status = Int(head.status.code)
             collected.headers = head.headers
+        case .body(let part) where receive != nil && collected.status == 200:
+            receive?(Array(part.readableBytesView))
         case .body(var part): collected.body.writeBuffer(&part)
         case .end: response.succeed(collected)
         }

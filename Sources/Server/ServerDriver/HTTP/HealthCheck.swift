@@ -16,6 +16,7 @@ final class HealthCheck: Sendable {
     private let host: NIOLoopBound<ReplicaHost>
     private let serverLoop: any EventLoop
     private let loop: any EventLoop
+    private let control: ServerControl?
 
     /// Creates a health check.
     ///
@@ -24,11 +25,15 @@ final class HealthCheck: Sendable {
         self.host = NIOLoopBound(host, eventLoop: host.loop)
         self.serverLoop = host.loop
         self.loop = loop
+        self.control = host.control
     }
 
     func livez() -> EventLoopFuture<HTTPResponse> { ask { $0.liveness($1) } }
 
-    func readyz() -> EventLoopFuture<HTTPResponse> { ask { $0.readiness($1) } }
+    func readyz() -> EventLoopFuture<HTTPResponse> {
+        guard let objection = control?.objection else { return ask { $0.readiness($1) } }
+        return loop.makeSucceededFuture(.plain(.serviceUnavailable, "not ready: \(objection)"))
+    }
 
     private func ask(
         _ question: @escaping @Sendable (Replica, Moment) -> ServerCondition

@@ -1,6 +1,5 @@
 package import AviaryRecords
 import NIOConcurrencyHelpers
-import NIOCore
 package import ServerCore
 package import Storage
 
@@ -26,17 +25,11 @@ package final class GuestServer: Sendable {
         package init() {}
     }
 
-    private struct State {
-        var host: EventLoopFuture<NIOLoopBound<ReplicaHost>>?
-        var stop: (@Sendable () -> Void)?
-        var isStopped = false
-        var condition = Condition()
-    }
-
     /// Gets the messages of the server's log.
     let report: @Sendable (LogLevel, String) -> Void
     let successor: @Sendable () throws(StorageError) -> DataDirectories
-    private let state = NIOLockedValueBox(State())
+    let control = ServerControl()
+    private let condition = NIOLockedValueBox(Condition())
 
     /// Creates a server that runs once.
     ///
@@ -56,59 +49,28 @@ package final class GuestServer: Sendable {
     }
 
     /// Asks the server to end.
-    package func stop() {
-        let stop = state.withLockedValue { state in
-            state.isStopped = true
-            return state.stop
-        }
-        stop?()
-    }
+    package func stop() { control.stop() }
 
     /// Returns what the last call has asked for, and asks again.
     ///
     /// A server that reads a large database does not answer at once.
     package func look() -> Condition {
-        ask { [state] host in
+        control.ask { [known = condition] host in
             let shown = host.replica.shown
             var condition = Condition()
             condition.last = shown.lastZxid
             if case .observing = shown.role { condition.isInStep = true }
             condition.isCopying = shown.status?.phase == .synchronization
             condition.leaderHeard = shown.status?.leaderHeard
-            state.withLockedValue { $0.condition = condition }
+            known.withLockedValue { $0 = condition }
         }
-        return state.withLockedValue { $0.condition }
+        var last = condition.withLockedValue { $0 }
+        if !control.isRunning { last.isInStep = false }
+        return last
     }
 
     /// Begins a snapshot in the background, if the server is in step.
     package func takeSnapshot() {
-        ask { $0.tell { $0.snapshotWanted($1) } }
-    }
-
-    /// Performs a question on the server's event loop.
-    private func ask(_ question: @escaping @Sendable (ReplicaHost) -> Void) {
-        // The event loop cannot end while the lock is held.
-        state.withLockedValue { state in
-            if let host = state.host { host.whenSuccess { question($0.value) } }
-        }
-    }
-
-    func begin(
-        _ host: EventLoopFuture<NIOLoopBound<ReplicaHost>>, stop: @escaping @Sendable () -> Void
-    ) {
-        let isStopped = state.withLockedValue { state in
-            state.host = host
-            state.stop = stop
-            return state.isStopped
-        }
-        if isStopped { stop() }
-    }
-
-    func end() {
-        state.withLockedValue { state in
-            state.host = nil
-            state.stop = nil
-            state.condition.isInStep = false
-        }
+        control.ask { $0.tell { $0.snapshotWanted($1) } }
     }
 }

@@ -15,6 +15,8 @@ final class RunningServer {
     private let identity: ServerIdentity?
     /// The program that this server is a part of; nil for a program of its own.
     let guest: GuestServer?
+    /// What stops the server; nil if signals do.
+    let control: ServerControl?
     /// Examines the ensemble for the console; nil if no launcher can do that.
     let examine: (@Sendable () -> [ConsoleFinding]?)?
     let serverLog: ServerLog
@@ -33,6 +35,7 @@ final class RunningServer {
     init(
         _ files: ServerFiles, _ directories: DataDirectories, _ fileSystem: any FileSystem,
         _ identity: ServerIdentity?, _ log: LogOptions, _ guest: GuestServer? = nil,
+        control: ServerControl? = nil,
         examine: (@Sendable () -> [ConsoleFinding]?)? = nil
     ) throws(TLSProblem) {
         self.examine = examine
@@ -44,6 +47,7 @@ final class RunningServer {
         self.fileSystem = fileSystem
         self.identity = identity
         self.guest = guest
+        self.control = control
         self.serverLog = ServerLog(
             name: files.configuration.isStandalone ? "standalone" : "myid:\(files.server)", log,
             reader: guest?.report)
@@ -62,13 +66,13 @@ final class RunningServer {
         let this = UncheckedBox(self)
         let host = loop.makePromise(of: NIOLoopBound<ReplicaHost>.self)
         loop.execute { this.value.start(on: loop, ended, host) }
-        let signals = guest == nil ? StopSignals { ended.succeed(0) } : nil
-        guest?.begin(host.futureResult) { ended.succeed(0) }
+        let signals = control == nil ? StopSignals { ended.succeed(0) } : nil
+        control?.begin(host.futureResult) { ended.succeed(0) }
         audit("serverStart", "success")
         let code = (try? ended.futureResult.wait()) ?? 1
         audit("serverStop", "invoked")
         signals?.stop()
-        guest?.end()
+        control?.end()
         serverLog.write(.info, "stopping")
         stop(host.futureResult, loop)
         return code
@@ -96,6 +100,7 @@ final class RunningServer {
         reference.host = host
         disk.loneWrites.hasOthers = !files.configuration.isStandalone
         host.disk = disk
+        host.control = control
         if files.configuration.recordsClients {
             host.clientRecorder = ClientRecorder(
                 ClientRecordFile(in: directories.data, of: fileSystem), loop: loop,

@@ -15,13 +15,14 @@ package enum ServerProgram {
     /// `isEnvironmentExplained`: whether the caller has already reported environment variables
     /// without effect. `guest`: the other end of a server in a program that has more to do. `examine`
     /// returns the findings of the launcher's doctor for the console, and nil if no launcher has started
-    /// this server.
+    /// this server. `control` stops the server, in place of signals.
     ///
     /// - Returns: the exit code: 0 if stopped, 2 for a wrong configuration, 3 if its directories
     ///   cannot be used, others as in Apache ZooKeeper.
     package static func run(
         configurationPath: String, log: LogOptions = LogOptions.ofEnvironment(),
         isEnvironmentExplained: Bool = false, guest: GuestServer? = nil,
+        control: ServerControl? = nil,
         examine: (@Sendable () -> [ConsoleFinding]?)? = nil
     ) -> Int32 {
         func complain(_ line: String, _ level: LogLevel, _ log: LogOptions) {
@@ -60,7 +61,8 @@ package enum ServerProgram {
         return withExtendedLifetime(lock) {
             do throws(TLSProblem) {
                 return try RunningServer(
-                    files, directories, fileSystem, identity, log, guest, examine: examine
+                    files, directories, fileSystem, identity, log, guest,
+                    control: guest?.control ?? control, examine: examine
                 ).run()
             } catch {
                 complain("\(configurationPath): error: \(error)", .error, log)

@@ -27,7 +27,7 @@ final class LinkHandler: ChannelInboundHandler {
     enum Event {
         case closed
         /// The first bytes from the peer have arrived.
-        case heard
+        case heard(ByteBuffer)
         /// The link has failed before any bytes arrived.
         case failed(any Error)
     }
@@ -46,7 +46,7 @@ final class LinkHandler: ChannelInboundHandler {
         let now = Clock.now()
         if !isAgreed {
             isAgreed = true
-            happened(.heard)
+            happened(.heard(bytes))
         }
         if port == .election {
             host.replica.electionReceived(link, bytes.readableBytesSpan, now)

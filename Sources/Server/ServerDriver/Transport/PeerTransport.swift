@@ -22,6 +22,9 @@ enum PeerPort {
 final class PeerTransport {
     private static let closingLimit = TimeAmount.seconds(5)
 
+    let addresses: PeerAddresses
+    /// The configuration in force.
+    private(set) var members: Membership?
     private let host: ReplicaHost
     private let listeners: PeerListeners
     private let connectTimeout: TimeAmount
@@ -56,12 +59,16 @@ final class PeerTransport {
         self.security = security
         self.logins = logins
         self.host = host
+        self.addresses = PeerAddresses(loop: host.loop, serverLog: host.serverLog)
         self.listeners = listeners
         self.connectTimeout = connectTimeout
     }
 
     /// Applies a configuration that is now in force.
-    func changed(to membership: Membership) { hosts.changed(to: membership) }
+    func changed(to membership: Membership) {
+        members = membership
+        hosts.changed(to: membership)
+    }
 
     /// Opens the election port.
     func start() {
@@ -163,7 +170,9 @@ final class PeerTransport {
                 self?.channels[link] = nil
                 self?.host.replica.noteAddress(nil, of: link)
             case .failed(let error): self?.noteFailure(error, refusal, origin)
-            case .heard: self?.noteAgreement(origin)
+            case .heard(let bytes):
+                self?.noteAgreement(origin)
+                if port == .election { self?.noteCaller(origin, greeting: bytes) }
             }
         }
         do {
@@ -196,7 +205,7 @@ final class PeerTransport {
         let security = NIOLoopBound((security, logins, host), eventLoop: host.loop)
         let refusal = CertificateRefusal()
         hosts.dials(endpoint.host.description)
-        ClientBootstrap(group: host.loop)
+        let bootstrap = ClientBootstrap(group: host.loop)
             .connectTimeout(connectTimeout)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
@@ -212,12 +221,18 @@ final class PeerTransport {
                 }
                 return PeerTransport.limit(channel, port, patience)
             }
-            .connect(host: endpoint.host.description, port: Int(endpoint.port))
-            .hop(to: host.loop)
-            .whenComplete {
-                transport.value.noteName(endpoint.host.description, $0)
-                transport.value.dialed(link, port, endpoint, $0, refusal)
-            }
+        addresses.connect(bootstrap, to: endpoint).whenComplete {
+            transport.value.noteName(endpoint.host.description, $0)
+            transport.value.dialed(link, port, endpoint, $0, refusal)
+        }
+    }
+
+    /// Learns from where a member with one address calls.
+    private func noteCaller(_ origin: LinkOrigin, greeting: ByteBuffer) {
+        guard case .accepted(let source) = origin, let id = ServerID(greeting: greeting),
+            let member = members?.member(id), member.further.isEmpty
+        else { return }
+        addresses.called(by: member.election, from: source)
     }
 
     /// Logs when a name stops resolving, and when it resolves again.

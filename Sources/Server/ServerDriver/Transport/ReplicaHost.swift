@@ -35,6 +35,8 @@ final class ReplicaHost {
     /// The connections between servers; nil on a standalone server.
     var links: PeerTransport?
     let serverLog: ServerLog
+    /// The program around this server; nil if there is none.
+    var control: ServerControl?
     /// Writes the membership to files.
     var memberships: MembershipFiles?
     /// Called with each configuration that comes into force.

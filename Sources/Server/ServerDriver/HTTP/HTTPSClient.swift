@@ -1,0 +1,38 @@
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOSSL
+
+/// Sends requests with TLS to one host, whose certificate a given CA has signed.
+package struct HTTPSClient: Sendable {
+    private static let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+
+    private let host: String
+    private let port: Int
+    private let context: NIOSSLContext
+
+    /// Creates a client; `authorities` is the path of a PEM file.
+    package init(host: String, port: Int, authorities: String) throws {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.trustRoots = .file(authorities)
+        (self.host, self.port) = (host, port)
+        context = try NIOSSLContext(configuration: configuration)
+    }
+
+    /// Sends a request, and returns the status and the body of its response.
+    ///
+    /// `receive` gets the body of a successful response instead, piece by piece as it arrives.
+    package func send(
+        _ method: String, _ path: String, headers: [(String, String)], body: String = "",
+        seconds: Int, receive: (@Sendable ([UInt8]) -> Void)? = nil
+    ) async throws -> (status: Int, body: String) {
+        var fetch = HTTPFetch(host: host, port: port, path: path)
+        (fetch.method, fetch.headers) = (HTTPMethod(rawValue: method), HTTPHeaders(headers))
+        (fetch.isSecure, fetch.trusted) = (true, context)
+        (fetch.body, fetch.timeout) = (ByteBuffer(string: body), .seconds(Int64(seconds)))
+        fetch.receive = receive
+        if receive != nil { fetch.sizeMax = .max }
+        let response = try await fetch.send(on: HTTPSClient.group.next()).get()
+        return (response.status, String(buffer: response.body))
+    }
+}
