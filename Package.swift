@@ -210,8 +210,8 @@ let package = Package(
         module(
             "Operations/ContainerImage",
             [
-                "AviaryRecords", "Configuration", "Messages", "ServerDriver", "ServerHosts",
-                "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "Messages",
+                "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // Specs from the configuration files of Apache ZooKeeper, or from a running ensemble
         module(
@@ -250,6 +250,14 @@ let package = Package(
                 "AviaryClient", "AviaryRecords", "Backups", "Configuration", "DataHistory",
                 "Ensembles", "Formats", "Messages", "Salvage", "ServerHosts", "ServerProbes",
                 "Specs", "Storage", "SystemCalls", "TreeFiles",
+            ]),
+        // Pods that manage their ensemble: Kubernetes as a runtime
+        module(
+            "Operations/Kubernetes",
+            [
+                "AviaryClient", "AviaryRecords", "Configuration", "ContainerImage", "EnsemblePlan",
+                "EnsembleRecovery", "Ensembles", "Formats", "Messages", "Reconciler", "Runtimes",
+                "ServerCore", "ServerDriver", "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // The temporary ensemble of `aviary test`, and the faults of `--chaos`
         module(
@@ -297,9 +305,10 @@ let package = Package(
                 "ArgumentParser", "AviaryClient", "AviaryRecipes", "AviaryRecords", "Backups",
                 "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory", "EnsembleDoctor",
                 "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults", "Formats",
-                "GuardedCommands", "InteractiveShell", "Manifests", "Messages", "Reconciler",
-                "Runtimes", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
-                "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover", "TreeFiles",
+                "GuardedCommands", "InteractiveShell", "Kubernetes", "Manifests", "Messages",
+                "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
+                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover",
+                "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
         .target(
@@ -402,8 +411,9 @@ let package = Package(
                 "ArgumentParser", "AviaryJute", "AviaryRecords", "Commands", "Configuration",
                 "ConsoleAccess", "ContainerImage", "EnsembleDoctor", "EnsemblePlan",
                 "EnsembleRecovery", "Ensembles", "Faults", "Formats", "GuardedCommands",
-                "Manifests", "Messages", "ServerHosts", "ServerProbes", "SpecImport", "Specs",
-                "Storage", "SystemCalls", "Takeover", "TreeFiles",
+                "Kubernetes", "Manifests", "Messages", "ServerDriver", "ServerHosts",
+                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover",
+                "TreeFiles",
             ]),
         tests(
             "CommandLine/CommandsTests",

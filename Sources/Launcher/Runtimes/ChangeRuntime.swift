@@ -4,6 +4,7 @@ import AviaryClient
 package import Ensembles
 import Reconciler
 import Specs
+import SystemCalls
 
 /// A real runtime with all that a change needs beside it: a store, sessions, a lock and advice.
 protocol ChangeRuntime: ServerRuntime, ChangeAdvice {
@@ -56,7 +57,8 @@ extension ConnectString {
     init(of servers: [ServerSpec], in spec: EnsembleSpec) throws {
         let places = Set(
             servers.map { server in
-                ServerAddress(host: spec.clientHost(of: server), port: server.ports.client)
+                let host = spec.clientHost(of: server)
+                return ServerAddress(host: KnownAddresses[host] ?? host, port: server.ports.client)
                     .description
             })
         try self.init(places.sorted().joined(separator: ","))

@@ -2,28 +2,28 @@
 
 internal import AviaryClient
 internal import AviaryJute
-internal import AviaryRecords
+package import AviaryRecords
 import Configuration
-internal import EnsemblePlan
-internal import Ensembles
+package import EnsemblePlan
+package import Ensembles
 import Reconciler
 internal import ServerProbes
 
 /// A session that may change the members.
-final class EnsembleSession: AdminSession {
+package final class EnsembleSession: AdminSession {
     /// The refusals in a row that show that every server refuses: each session begins at a random one.
     private static let refusalCountMax = 24
 
     private var session: VerifiedSession
     private let access: EnsembleAccess
-    private(set) var confirmedVersion: Int64?
+    package private(set) var confirmedVersion: Int64?
     private var refusalCount = 0
 
-    var isLoginRefused: Bool { refusalCount >= EnsembleSession.refusalCountMax }
+    package var isLoginRefused: Bool { refusalCount >= EnsembleSession.refusalCountMax }
 
-    func forgetRefusals() { refusalCount = 0 }
+    package func forgetRefusals() { refusalCount = 0 }
 
-    init(_ access: EnsembleAccess) {
+    package init(_ access: EnsembleAccess) {
         session = VerifiedSession(access)
         self.access = access
     }
@@ -32,7 +32,7 @@ final class EnsembleSession: AdminSession {
         try await session.connected(within: .seconds(1))
     }
 
-    func committed() async -> Membership? { await committed(mayMove: true) }
+    package func committed() async -> Membership? { await committed(mayMove: true) }
 
     private func committed(mayMove: Bool) async -> Membership? {
         repeat {
@@ -69,7 +69,7 @@ final class EnsembleSession: AdminSession {
         return true
     }
 
-    func reconfigure(_ step: ChangeStep, version: Int64) async -> ErrorCode? {
+    package func reconfigure(_ step: ChangeStep, version: Int64) async -> ErrorCode? {
         switch step {
         case .add(let member), .change(let member):
             await send(joining: "server.\(member.id)=\(member.description)", version: version)
@@ -81,7 +81,8 @@ final class EnsembleSession: AdminSession {
         }
     }
 
-    func handOver(to id: ServerID, members: Membership?, version: Int64) async -> ErrorCode? {
+    package func handOver(to id: ServerID, members: Membership?, version: Int64) async -> ErrorCode?
+    {
         await send(all: (members?.lines ?? []) + ["leader=\(id)"], version: version)
     }
 
@@ -96,7 +97,7 @@ final class EnsembleSession: AdminSession {
         } catch { return error.code }
     }
 
-    func confirm(version: Int64?) async -> Bool {
+    package func confirm(version: Int64?) async -> Bool {
         guard let client = try? await connected() else { return false }
         do throws(ZooKeeperError) {
             let made = try await client.create(
@@ -111,5 +112,5 @@ final class EnsembleSession: AdminSession {
         return true
     }
 
-    func close() async { await session.close() }
+    package func close() async { await session.close() }
 }

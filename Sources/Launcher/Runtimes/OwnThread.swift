@@ -30,7 +30,7 @@ package final class OwnThread: TaskExecutor, LauncherClock {
     package var now: Double { MonotonicClock.seconds() }
 
     /// Runs blocking work.
-    func run(_ work: @escaping @Sendable () -> Void) { queue.async(execute: work) }
+    package func run(_ work: @escaping @Sendable () -> Void) { queue.async(execute: work) }
 
     /// Lets the calling task wait, without a thread of the global queues.
     package func sleep(milliseconds: Int) async {

@@ -34,7 +34,7 @@ package struct BackupSource: Sendable {
 
     /// Returns the members of the ensemble at this time.
     func find() async throws -> ObservedEnsemble {
-        if let config { return try BackupSource.ensemble(of: config) }
+        if let config, server == nil { return try BackupSource.ensemble(of: config) }
         if let server {
             let existing = ExistingServers(
                 sources: [server], credential: credential, areAddresses: true)
@@ -46,6 +46,11 @@ package struct BackupSource: Sendable {
             var found = try BackupSource.ensemble(
                 try await existing.imported(as: "backup").spec, server)
             // A server does not tell its clients how the servers know each other.
+            if let config {
+                let entries = PropertiesFile(try BackupSource.text(config)).entries
+                found.settings = entries.map { ConfigEntry(key: $0.key, value: $0.value) }
+                return found
+            }
             found.advice =
                 "If the servers have TLS or passwords for each other, name the zoo.cfg of one: --config"
             return found

@@ -1,5 +1,5 @@
-// An ensemble as a stateful set. A pod learns the id of its server from its ordinal. A deployment
-// changes the members (KubernetesMembers); a probe never does.
+// An ensemble as a StatefulSet whose pods manage themselves, like those of the Helm chart. The names are
+// those of earlier releases, so that `kubectl apply` can upgrade their ensembles.
 
 import Configuration
 internal import ContainerImage
@@ -30,7 +30,7 @@ package struct KubernetesManifests {
             server.ports.secureClient != nil
                 && spec.clientAddress(of: server).map(HostName.isLoopback) ?? false
         }
-        let spec = spec.inContainers()
+        var spec = spec.inContainers()
         guard spec.servers.map(\.id) == Array(1...spec.servers.count) else {
             let ids = spec.servers.map { String($0.id) }.joined(separator: ", ")
             throw LauncherError(
@@ -45,8 +45,30 @@ package struct KubernetesManifests {
                     + "Move its keys to the config of the ensemble")
         }
         let files = MountedFiles.names(try MountedFiles.paths(spec.config))
+        spec.config = KubernetesManifests.config(spec.config, mounting: files)
         let text = try KubernetesManifests(spec, options, files, isForTLSAlone).text()
         return RenderedFile(name: "kubernetes.yaml", text: text)
+    }
+
+    /// Returns the keys with the paths of the mounted files.
+    ///
+    /// Only a mounted folder gets the changes of its Secret, and the servers then read them.
+    private static func config(
+        _ entries: [ConfigEntry], mounting files: [(path: String, name: String)]
+    ) -> [ConfigEntry] {
+        var config = entries.map { entry in
+            guard let file = files.first(where: { $0.path == entry.value }) else { return entry }
+            return ConfigEntry(key: entry.key, value: "\(KubernetesStatefulSet.files)/\(file.name)")
+        }
+        for (prefix, key) in [
+            ("ssl.keyStore", "client.certReload"), ("ssl.quorum.", "sslQuorumReloadCertFiles"),
+        ]
+        where entries.contains(where: { $0.key.hasPrefix(prefix) })
+            && !entries.contains(where: { $0.key == key })
+        {
+            config.append(ConfigEntry(key: key, value: "true"))
+        }
+        return config
     }
 
     private init(
@@ -96,19 +118,14 @@ package struct KubernetesManifests {
             # The ensemble \(spec.name), \(RenderText.servers(spec.servers.count)), made by 'aviary render kubernetes'.
             # 'kubectl apply -f FILE' starts it; within the namespace clients connect to \(clientPlaces).
             \(howToPush)\(howToMakeFiles)#
-            # To grow the ensemble, render a spec of more servers with '--first \(firstCount)' and '--credential FILE' (the
-            # line user:password below), and apply the new file. New pods join without a vote, and the pod
-            # \(name)-members makes them members when they are up to date.
-            # To shrink it, render and then change the members first, so that no pod with a vote is deleted:
-            #   kubectl apply -f FILE -l '\(KubernetesMembers.component.replacing(": ", with: "="))'
-            #   kubectl rollout status deployment/\(name)-members --timeout=15m && kubectl apply -f FILE
+            # To change the number of servers, apply the file of another spec, or type:
+            #   kubectl scale statefulset/\(name) --replicas 5
 
             """
-        let members = KubernetesMembers(name: name, image: options.image, spec: wanted)
-        let policy = isForTLSAlone ? [networkPolicy(members)] : []
+        let policy = isForTLSAlone ? [networkPolicy] : []
         let documents =
             [services, disruptionBudget] + policy
-            + [secret, serverCount, try statefulSet(), members.text]
+            + [secret, record, rights, try statefulSet(), formerDeployment]
         return head + documents.map { "---\n" + $0 }.joined()
     }
 
@@ -131,13 +148,12 @@ package struct KubernetesManifests {
             ? "\(name):\(secure), with TLS" : "\(name):2181, with TLS to \(name):\(secure)"
     }
 
-    /// The policy that leaves the port without TLS open only for probes in the pod, the servers,
-    /// and the pod that changes the members.
-    private func networkPolicy(_ members: KubernetesMembers) -> String {
+    /// The policy that leaves the port without TLS open only for the servers.
+    private var networkPolicy: String {
         let open = [ports.secureClient, ports.metrics].compactMap { $0 }
             .map { "{port: \($0)}" }.joined(separator: ", ")
         return """
-            # Only the servers and \(name)-members reach all ports. Others reach those for TLS and metrics. The network plugin of
+            # Only the servers reach all ports. Others reach those for TLS and metrics. The network plugin of
             # the cluster must support policies: https://kubernetes.io/docs/concepts/services-networking/network-policies/
             apiVersion: networking.k8s.io/v1
             kind: NetworkPolicy
@@ -150,7 +166,6 @@ package struct KubernetesManifests {
               ingress:
                 - from:
                     - podSelector: {matchLabels: \(labels)}
-                    - podSelector: {matchLabels: \(members.labels)}
                 - ports: [\(open)]
 
             """
@@ -164,16 +179,12 @@ package struct KubernetesManifests {
         }
         return """
             #
-            # The files for TLS come from the secret \(name)-tls, and are mounted at the paths in the spec. Make the
+            # The files for TLS come from the secret \(name)-tls. Make the
             # secret first; the paths after = are those on your machine:
             #   kubectl create secret generic \(name)-tls\(words.joined())
-            # After a change of the secret: kubectl rollout restart statefulset/\(name)
+            # The servers read renewed certificates while they run.
 
             """
-    }
-
-    private var firstCount: Int {
-        min(options.firstCount ?? spec.servers.count, spec.servers.count)
     }
 
     private var labels: String {
@@ -233,69 +244,109 @@ package struct KubernetesManifests {
     }
 
     private var secret: String {
-        let credential = OperatorCredential(authentication: options.authentication)
+        let given = options.authentication.map {
+            "stringData:\n  credential: \(RenderText.quoted($0))\n"
+                + "  digest: \(RenderText.quoted(OperatorCredential(authentication: $0).digest))\n"
+        }
         return """
-            # The login that may change the members: \(name)-members has the password, the servers have its digest.
+            # The login that may change the members. If it has no key `credential`, the first pod writes one.
             apiVersion: v1
             kind: Secret
             metadata:
               name: \(name)-operator
               labels: \(labels)
             type: Opaque
-            stringData:
-              credential: \(RenderText.quoted(credential.authentication))
-              digest: \(RenderText.quoted(credential.digest))
+            \(given ?? "")
+            """
+    }
+
+    private var record: String {
+        """
+        # The pods record here that the ensemble is founded. A pod with an empty volume then only joins.
+        apiVersion: v1
+        kind: ConfigMap
+        metadata:
+          name: \(name)-ensemble
+          labels: \(labels)
+
+        """
+    }
+
+    private var rights: String {
+        let metadata = "metadata:\n  name: \(name)\n  labels: \(labels)"
+        return """
+            apiVersion: v1
+            kind: ServiceAccount
+            \(metadata)
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: Role
+            \(metadata)
+            rules:
+              - {apiGroups: [apps], resources: [statefulsets], resourceNames: [\(name)], verbs: [watch]}
+              - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
+              - {apiGroups: [""], resources: [configmaps], resourceNames: [\(name)-ensemble], verbs: [get, watch, patch]}
+              - {apiGroups: [""], resources: [secrets], resourceNames: [\(name)-operator], verbs: [get, patch]}
+              - {apiGroups: [""], resources: [events], verbs: [create]}
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: RoleBinding
+            \(metadata)
+            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: \(name)}
+            subjects: [{kind: ServiceAccount, name: \(name)}]
 
             """
     }
 
-    /// The number of servers.
-    ///
-    /// It is not in the template of the pods, because a change of the template restarts all servers.
-    private var serverCount: String {
-        """
-        # Pods with empty volumes found a new ensemble only if so many pods run, and none of them has data.
-        apiVersion: v1
-        kind: ConfigMap
-        metadata:
-          name: \(name)-servers
-          labels: \(labels)
-        data:
-          count: \(RenderText.quoted(ContainerVariables(spec: spec).serverCount.value))
+    /// The deployment that has changed the members in earlier releases; scripts still wait for it.
+    private var formerDeployment: String {
+        let labels =
+            "{app.kubernetes.io/name: zookeeper-members, app.kubernetes.io/instance: \(name), "
+            + "app.kubernetes.io/component: members}"
+        return """
+            # Stops the pod that has changed the members in Aviary 0.1.0. A new ensemble does not need this object.
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata:
+              name: \(name)-members
+              labels: \(labels)
+            spec:
+              replicas: 0
+              selector:
+                matchLabels: \(labels)
+              template:
+                metadata:
+                  labels: \(labels)
+                spec:
+                  securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+                  containers:
+                    - name: done
+                      image: \(RenderText.quoted(options.image))
+                      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 
-        """
-    }
-
-    /// The spec that the members must match.
-    private var wanted: String {
-        let servers = placed.servers.map { server in
-            var line = "  - {id: \(server.id), host: \(server.host)"
-            if server.isObserver { line += ", role: observer" }
-            if let group = server.group { line += ", group: \(group)" }
-            if let weight = server.weight { line += ", weight: \(weight)" }
-            return line + ", ports: {client: 2181, quorum: 2888, election: 3888}}"
-        }
-        return (["version: 1", "ensemble: \(name)", "runtime: external", "servers:"] + servers)
-            .joined(separator: "\n")
+            """
     }
 
     private func statefulSet() throws(LauncherError) -> String {
-        var first = placed
-        first.servers = Array(placed.servers.prefix(firstCount))
-        let members = ContainerVariables.members(first).map { "                \($0)\n" }.joined()
         let container = ContainerVariables(spec: spec)
-        let variables = try container.common() + container.own(ports)
         let fixed = [
             "ZOO_STANDALONE_ENABLED", "ZOO_CFG_reconfigEnabled", container.serverCount.name,
         ]
-        let environment = variables.filter {
+        let environment = try (container.common() + container.own(ports)).filter {
             !fixed.contains($0.name)
         }.map {
             "            - {name: \($0.name), value: \(RenderText.quotedForExpansion($0.value))}\n"
         }.joined()
+        let hasRoles = spec.servers.contains {
+            $0.isObserver || $0.group != nil || $0.weight != nil
+        }
+        let text = spec.config.map { "\($0.key)=\($0.value)\n" }.joined()
+        let admin = ServerConfiguration.parse(text, file: "the spec").configuration.admin
         return KubernetesStatefulSet(
             name: name, labels: labels, image: options.image, count: spec.servers.count,
-            members: members, environment: environment, ports: ports, files: files
+            roles: hasRoles ? ContainerVariables.members(placed) : [], environment: environment,
+            ports: ports, probePort: admin.isEnabled && !admin.needsTLS ? Int(admin.port) : nil,
+            hasFiles: !files.isEmpty
         ).text
     }
 }

@@ -6,14 +6,19 @@ struct KubernetesStatefulSet {
     var labels: String
     var image: String
     var count: Int
-    /// The words of ZOO_SERVERS, one a line.
-    var members: String
+    /// The lines of the members, if some are observers or have groups.
+    var roles: [String]
     /// Further variables, one a line.
     var environment: String
     /// The ports of every pod.
     var ports: Ports
-    /// The files from a secret: the paths to mount them at, and their names in the secret.
-    var files: [(path: String, name: String)]
+    /// The port of `/livez` and `/readyz`; nil if the spec closes it.
+    var probePort: Int?
+    /// Whether a Secret has files that keys name.
+    var hasFiles: Bool
+
+    /// The folder of these files.
+    static let files = "/run/aviary/files"
 
     private var furtherPorts: String {
         [("client-tls", ports.secureClient), ("metrics", ports.metrics)].map { name, port in
@@ -21,18 +26,26 @@ struct KubernetesStatefulSet {
         }.joined()
     }
 
-    /// The mounts of the files.
-    ///
-    /// Each file has its own, because its folder can contain other files of the image.
     private var mounts: String {
-        files.map { file in
-            "            - {name: tls, mountPath: \(RenderText.quoted(file.path)), "
-                + "subPath: \(RenderText.quoted(file.name)), readOnly: true}\n"
-        }.joined()
+        hasFiles
+            ? "            - {name: tls, mountPath: \(KubernetesStatefulSet.files), readOnly: true}\n"
+            : ""
     }
 
     private var volume: String {
-        files.isEmpty ? "" : "        - {name: tls, secret: {secretName: \(name)-tls}}\n"
+        hasFiles ? "        - {name: tls, secret: {secretName: \(name)-tls}}\n" : ""
+    }
+
+    /// The roles are not in the template of the pods, because a change of that restarts all servers.
+    private var annotations: String {
+        roles.isEmpty
+            ? ""
+            : "  annotations:\n    aviary/members: |\n" + roles.map { "      \($0)\n" }.joined()
+    }
+
+    private func probe(_ kind: String) -> String {
+        probePort.map { "httpGet: {path: /\(kind)z, port: \($0)}" }
+            ?? "exec: {command: [aviary, health, --\(kind)]}"
     }
 
     var text: String {
@@ -42,7 +55,7 @@ struct KubernetesStatefulSet {
         metadata:
           name: \(name)
           labels: \(labels)
-        spec:
+        \(annotations)spec:
           serviceName: \(name)-servers
           replicas: \(count)
           # Start all pods at once, because none is ready before there is a quorum.
@@ -53,8 +66,10 @@ struct KubernetesStatefulSet {
             metadata:
               labels: \(labels)
             spec:
-              terminationGracePeriodSeconds: 30
-              automountServiceAccountToken: false
+              # A pod that is scaled away waits at most this long until it is no member any more.
+              terminationGracePeriodSeconds: 120
+              serviceAccountName: \(name)
+              enableServiceLinks: false
               securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: {type: RuntimeDefault}}
               affinity:
                 podAntiAffinity:
@@ -63,48 +78,35 @@ struct KubernetesStatefulSet {
                       podAffinityTerm:
                         topologyKey: kubernetes.io/hostname
                         labelSelector: {matchLabels: \(labels)}
+              topologySpreadConstraints:
+                - topologyKey: topology.kubernetes.io/zone
+                  maxSkew: 1
+                  whenUnsatisfiable: ScheduleAnyway
+                  labelSelector: {matchLabels: \(labels)}
               containers:
                 - name: server
                   image: \(RenderText.quoted(image))
+                  resources: {requests: {cpu: 100m, memory: 128Mi}}
                   ports:
                     - {name: client, containerPort: 2181}
                     - {name: quorum, containerPort: 2888}
                     - {name: election, containerPort: 3888}
         \(furtherPorts)          env:
-                    - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-                    - name: ZOO_SERVERS
-                      value: >-
-        \(members)            # A pod that is not in the list joins without a vote, until \(name)-members makes it a member.
-                    - {name: AVIARY_JOIN, value: "$(POD_NAME).\(name)-servers:2888:3888;2181"}
-                    - name: ZOO_CFG_aviary_serverCount
-                      valueFrom: {configMapKeyRef: {name: \(name)-servers, key: count}}
-                    - {name: ZOO_CFG_reconfigEnabled, value: "true"}
-                    - {name: ZOO_STANDALONE_ENABLED, value: "false"}
-                    - name: ZOO_CFG_DigestAuthenticationProvider_superDigest
-                      valueFrom: {secretKeyRef: {name: \(name)-operator, key: digest}}
+                    - {name: AVIARY_STATEFUL_SET, value: "\(name)"}
+                    - {name: AVIARY_POD_ADDRESS, value: "\(name)-servers:2888:3888;2181"}
+                    - {name: AVIARY_CREDENTIAL, value: /run/aviary/admin/credential}
                     - {name: ZOO_DATA_LOG_DIR, value: /data}
         \(environment)          # A server answers after it has read its data. It has an hour for that.
-                  startupProbe:
-                    exec: {command: [aviary, health, --live]}
-                    periodSeconds: 2
-                    timeoutSeconds: 5
-                    failureThreshold: 1800
-                  # Alive: it makes progress, with or without a quorum. Ready: up to date and in a quorum.
-                  livenessProbe:
-                    exec: {command: [aviary, health, --live]}
-                    periodSeconds: 10
-                    timeoutSeconds: 5
-                    failureThreshold: 6
-                  readinessProbe:
-                    exec: {command: [aviary, health, --ready]}
-                    periodSeconds: 5
-                    timeoutSeconds: 5
+                  startupProbe: {\(probe("live")), periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 3600}
+                  # Alive: it makes progress, with or without a quorum. Ready: it is a member, and up to date.
+                  livenessProbe: {\(probe("live")), periodSeconds: 10, timeoutSeconds: 6, failureThreshold: 6}
+                  readinessProbe: {\(probe("ready")), periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 2}
                   securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
                   volumeMounts:
                     - {name: data, mountPath: /data}
-                    - {name: conf, mountPath: /conf}
+                    - {name: admin, mountPath: /run/aviary/admin, readOnly: true}
         \(mounts)      volumes:
-                - {name: conf, emptyDir: {}}
+                - {name: admin, secret: {secretName: \(name)-operator, items: [{key: credential, path: credential}], optional: true}}
         \(volume)  volumeClaimTemplates:
             - metadata:
                 name: data

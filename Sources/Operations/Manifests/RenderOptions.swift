@@ -1,4 +1,3 @@
-internal import Ensembles
 import Formats
 
 /// The settings of a rendering that are not in the spec.
@@ -7,15 +6,10 @@ package struct RenderOptions: Sendable {
     package var image = "aviary"
     /// The path of the program on the hosts (systemd).
     package var binary = "/usr/local/bin/aviary"
-    /// The number of servers at the first start, if the ensemble has grown; nil means all.
-    package var firstCount: Int?
-    /// The `user:password` of the administrator, who may change the members.
-    package var authentication: String
+    /// The `user:password` of the administrator, who may change the members; nil if the pods make one.
+    package var authentication: String?
 
-    /// Creates options with the administrator's credential, or with a new random one.
-    package init(authentication: String? = nil) {
-        self.authentication = authentication ?? OperatorCredential.random().authentication
-    }
+    package init(authentication: String? = nil) { self.authentication = authentication }
 }
 
 /// A rendered file.

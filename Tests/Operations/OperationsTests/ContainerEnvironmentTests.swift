@@ -1,5 +1,6 @@
 // The environment variables, image by image.
 
+import Configuration
 import Foundation
 import Testing
 
@@ -239,9 +240,23 @@ func `Bitnami's volume is used if it is mounted`(point: String) throws {
 }
 
 @Test(arguments: ["ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH"])
-func `a protection that does not exist yet is never ignored`(name: String) throws {
-    #expect(complaints([name: "yes"]).contains("does not have"))
+func `logins without users are refused`(name: String) throws {
+    #expect(complaints([name: "yes"]).contains("_USERS"))
+    #expect(complaints([name: "perhaps"]).contains("yes or no"))
     #expect(complaints([name: "no"]).isEmpty)
+}
+
+@Test func `Bitnami's users and passwords become a private JAAS file`() throws {
+    let made = try plan([
+        "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann,bob",
+        "ZOO_SERVER_PASSWORDS": #"a"b;c\d"#,
+    ])
+    let file = try #require(
+        made.files.first { $0.path == made.value("java.security.auth.login.config") })
+    let options = try LoginFile(file.text, file: file.path).sections["Server"]?.first?.options
+    #expect(options?.map { "\($0.key) \($0.value)" } == [#"user_ann a"b"#, #"user_bob c\d"#])
+    #expect(file.isPrivate && made.rootUsers == ["ann", "bob"])
+    #expect(!made.notes.joined().contains(#"a"b"#))
 }
 
 @Test func `all mistakes are reported at once, each with its variable`() {

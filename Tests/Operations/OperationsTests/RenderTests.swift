@@ -126,24 +126,14 @@ private func sandbox(_ text: String, binary: String = "/usr/local/bin/aviary") t
             .contains(#"{name: ZOO_CFG_ssl_keyStore_password, value: "a$$b$$$$c"}"#))
 }
 
-/// Returns the template of the pod that changes the members.
-///
-/// Kubernetes starts a new pod when this text changes.
-private func membersPod(_ count: Int, image: String = "aviary:1") throws -> String {
-    var options = RenderOptions(authentication: "super:secret")
-    options.image = image
-    let text = try KubernetesManifests.render(.local(name: "orders", count: count), options).text
-    let deployment = try #require(text.components(separatedBy: "---\n").last)
-    return try #require(deployment.components(separatedBy: "  template:\n").last)
-}
-
-@Test func `an earlier list of members is applied again when it returns`() throws {
-    let one = try membersPod(1)
-    #expect(try membersPod(3) != one)
-    #expect(try membersPod(1) == one)
-    #expect(try membersPod(1, image: "aviary:2") != one)
-    // The pod reads only this text, so it can never use an older list.
-    #expect(one.contains("{id: 1, host: orders-0.orders-servers") && !one.contains("configMap"))
+@Test func `the number of servers is not in the template of the pods`() throws {
+    func pods(_ text: String) throws -> String? {
+        let all = try KubernetesManifests.render(try spec(text), RenderOptions()).text
+        return all.components(separatedBy: "  template:\n").dropFirst().first
+    }
+    let one = try #require(try pods("servers: 1"))
+    #expect(try pods("servers: [{id: 1}, {id: 2}, {id: 3, role: observer}]") == one)
+    #expect(try pods("servers: 1\nconfig: {tickTime: 500}") != one)
 }
 
 @Test func `a file with logins is mounted like the files for TLS`() throws {
@@ -172,14 +162,11 @@ func `the name of an ensemble is turned into a valid name for a service`(
     #expect(KubernetesManifests.name(name) == service)
 }
 
-@Test func `an ensemble that has grown keeps its first list of servers`() throws {
-    var options = RenderOptions(authentication: "super:secret")
-    options.firstCount = 3
-    let text = try KubernetesManifests.render(.local(name: "orders", count: 5), options).text
-    #expect(text.contains("replicas: 5"))
-    #expect(text.contains("server.3=orders-2.orders-servers:2888:3888:participant;2181"))
-    #expect(!text.contains("server.4="))
-    #expect(text.contains("- {id: 5, host: orders-4.orders-servers"))
+@Test func `manifests have a password only if the user names one`() throws {
+    let five = EnsembleSpec.local(name: "orders", count: 5)
+    #expect(!(try KubernetesManifests.render(five, RenderOptions()).text.contains("stringData")))
+    let text = try KubernetesManifests.render(five, RenderOptions(authentication: "super:secret"))
+        .text
     #expect(text.contains("credential: \"super:secret\""))
     let digest = OperatorCredential(authentication: "super:secret").digest
     #expect(text.contains("digest: \"\(digest)\""))
@@ -247,8 +234,7 @@ private let encrypted = """
             """))
     #expect(
         text.contains(
-            "- {name: tls, mountPath: \"/other/server.pem\", subPath: \"2-server.pem\", readOnly: true}\n"
-        ))
+            "ZOO_CFG_ssl_keyStore_passwordPath, value: \"/run/aviary/files/2-server.pem\""))
     #expect(text.contains("        - {name: tls, secret: {secretName: orders-tls}}\n"))
 }
 

@@ -33,14 +33,16 @@ struct BackupSourceOptions: ParsableArguments {
     var config: String?
 
     func validate() throws {
-        let count = [spec, config, server, ensemble.name].count { $0 != nil }
+        let count = [spec, config ?? server, ensemble.name].count { $0 != nil }
         guard count <= 1 else {
             throw ValidationError("name one ensemble: --ensemble, --server, --spec or --config")
         }
     }
 
     var source: BackupSource {
-        BackupSource(
+        let isNamed = [spec, config, server].contains { $0 != nil }
+        let config = config ?? (isNamed ? nil : OwnServer(ensemble)?.configuration)
+        return BackupSource(
             server: server, config: config, credential: credential, in: ensemble.place.home
         ) { try own() }
     }

@@ -3,11 +3,12 @@ import AviaryRecords
 import EnsembleRecovery
 import Ensembles
 import Formats
+import Kubernetes
 import Messages
 import SystemCalls
 
 /// The subcommand `aviary recover --lost ID,ID… [--plan]`.
-struct RecoverCommand: ParsableCommand {
+struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
         abstract: "Continue after a majority of the servers has permanently lost its disks.",
@@ -17,7 +18,8 @@ struct RecoverCommand: ParsableCommand {
             places of the lost ones. It refuses while a majority serves, or could start.
 
             For servers that something else starts, --data names those that are left, and --into \
-            empty directories for the new data.
+            empty directories for the new data. In a pod of the Helm chart, it continues with the \
+            data of that pod.
             """)
 
     @Option(
@@ -81,11 +83,14 @@ struct RecoverCommand: ParsableCommand {
         return ids.count == words.count ? Set(ids.map { ServerID($0) }) : nil
     }
 
-    func run() throws {
+    func run() async throws {
         var request = RecoveryRequest(in: ensemble.place.home)
         (request.lost, request.isLossAccepted) = (lostServers ?? [], acceptLoss)
         (request.copies, request.data, request.into) = (also, data, into)
         if let text = seen.above, let epoch = seen.epoch { request.above = (text, epoch) }
+        if data.isEmpty, OwnServer(ensemble) != nil, let pod = Pod.current {
+            return try await Program.run { try await recover(pod, request) }
+        }
         try Program.run { try data.isEmpty ? recoverEnsemble(request) : recoverFiles(request) }
     }
 
@@ -119,6 +124,15 @@ struct RecoverCommand: ParsableCommand {
                     JSONValue.Field("connect", .string(addresses)),
                 ]), "\(name) serves again after \(milliseconds) ms; clients connect to \(addresses)"
         )
+    }
+
+    private func recover(_ pod: Pod, _ request: RecoveryRequest) async throws {
+        let recovery = try await PodRecovery(pod, request, .terminal)
+        let report = recovery.text
+        if isOnlyPlanned { return output.show(.object(report.fields), report.text) }
+        output.showAndGoOn(.object(report.fields), report.text)
+        try await recovery.perform()
+        Program.note("All pods restart now. This one serves the data, and the others join it.")
     }
 
     private func recoverFiles(_ request: RecoveryRequest) throws {

@@ -97,6 +97,12 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             let target = ChangeTarget.hosted(folder, binary: Program.path, lock: nil)
             return (folder.name, try LeaderMove(target, DesiredState(folder).spec, settings))
         }
+        if spec == nil, let server = OwnServer(options.ensemble) {
+            let (read, login) = (try server.spec(), try options.authentication())
+            let target = ChangeTarget.external(
+                authentication: login ?? server.authentication, roll: nil)
+            return (read.name, try LeaderMove(target, read, settings))
+        }
         guard let spec else { return try hosted(options.findRunning()) }
         let read = try SpecFile.read(spec)
         guard read.runtime == .external else {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ContainerImage
 import InteractiveShell
+import Kubernetes
 import Messages
 import ServerDriver
 import SystemCalls
@@ -28,7 +29,7 @@ struct EntrypointCommand: AsyncParsableCommand {
     /// keeps its rights: the system would still list this process as one of root, and protect it as
     /// such.
     static let preparedAsRoot: Result<ContainerPlan, any Error>? = {
-        guard let ownWords, Container.dropsRights else { return nil }
+        guard let ownWords, Container.dropsRights, Pod.current == nil else { return nil }
         return Result { try prepare(ownWords) }
     }()
 
@@ -40,17 +41,27 @@ struct EntrypointCommand: AsyncParsableCommand {
         return words.first == "entrypoint" ? Array(words.dropFirst()) : nil
     }
 
+    private static var subcommands: Set<String> {
+        Set(AviaryCommand.configuration.subcommands.compactMap { $0.configuration.commandName })
+    }
+
     private static func prepare(_ words: [String]) throws -> ContainerPlan {
-        let names = AviaryCommand.configuration.subcommands.compactMap {
-            $0.configuration.commandName
-        }
-        return try Container.prepare(words, subcommands: Set(names))
+        try Container.prepare(words, subcommands: subcommands)
     }
 
     func run() async throws {
         if words == ["--help"] || words == ["-h"] { throw CleanExit.helpRequest(self) }
         var shellWords: [String]?
         do {
+            if let pod = Pod.current,
+                case .serve = try Container.plan(words, subcommands: Self.subcommands).action
+            {
+                let result: Result<Int32, any Error>
+                do {
+                    result = .success(try await PodProgram(pod, arguments: words).run(show))
+                } catch { result = .failure(error) }
+                return try Program.run(saying: complain) { try end(with: try result.get()) }
+            }
             try Program.run(saying: complain) {
                 let plan = try Self.preparedAsRoot?.get() ?? Self.prepare(words)
                 if case .shell(let words) = plan.action { shellWords = words }
@@ -94,13 +105,20 @@ struct EntrypointCommand: AsyncParsableCommand {
         }
     }
 
-    /// Shows which settings came from where, in the format of the server's log, and runs the server.
     private func serve(_ path: String, _ plan: ContainerPlan) throws {
+        show(plan)
+        try end(with: try Container.serve(plan, path))
+    }
+
+    /// Shows which settings came from where, in the format of the server's log.
+    private func show(_ plan: ContainerPlan) {
         let log = ServerLog(name: "entrypoint", plan.logOptions)
         for line in plan.notes {
             if plan.logOptions.isJSON { log.inform(line) } else { Program.show(line) }
         }
-        let code = try Container.serve(plan, path)
+    }
+
+    private func end(with code: Int32) throws {
         if code != 0 { throw ExitCode(code == 2 ? ExitStatus.inputIsWrong.rawValue : code) }
     }
 

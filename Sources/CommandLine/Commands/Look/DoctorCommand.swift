@@ -40,6 +40,11 @@ struct DoctorCommand: AsyncParsableCommand {
                 }
                 options.name = options.name ?? read.name
             }
+            if spec == nil, let server = OwnServer(options) {
+                let findings = try await Doctor.examine(
+                    external: try server.spec(), source: server.address, isAddress: true, in: home)
+                return try FindingText(findings).show(output)
+            }
             var found = try options.find()
             var findings = try Doctor.examine(found, in: home)
             if fix, try found.repair(findings, report: { Program.note("fixing: \($0)") }) {

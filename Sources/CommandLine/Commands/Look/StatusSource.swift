@@ -23,27 +23,27 @@ struct StatusSource {
 
     /// Finds the ensemble of a spec or with that name; without `path`, the ensemble of the options.
     init(_ path: String?, _ options: EnsembleOptions) throws {
+        if path == nil, let server = OwnServer(options) {
+            self.init(external: try server.spec())
+            return
+        }
         var options = options
         if let path, options.place.isEnsemble(path) {
-            let found = try options.find(path)
-            own = found
-            external = nil
-            name = found.folder.name
-            look = { found.status() }
+            self.init(try options.find(path))
             return
         }
         if let path {
             let spec = try SpecFile.read(path)
             if spec.runtime == .external {
-                own = nil
-                external = spec
-                name = spec.name
-                look = { EnsembleStatus.external(spec) }
+                self.init(external: spec)
                 return
             }
             options.name = options.name ?? spec.name
         }
-        let found = try options.find(namedIn: path)
+        self.init(try options.find(namedIn: path))
+    }
+
+    private init(_ found: ManagedEnsemble) {
         own = found
         external = nil
         name = found.folder.name

@@ -75,7 +75,9 @@ struct TopCommand: ParsableCommand {
                     own.servers, named: found.name, by: view, authentication: authentication)
             }
         }
-        let authentication = try credential.map { try ChangeOptions.authentication(in: $0) }
+        let authentication =
+            try credential.map { try ChangeOptions.authentication(in: $0) }
+            ?? (spec == nil ? OwnServer(ensemble)?.authentication : nil)
         // No folder: this machine has no files of these servers.
         let folders = found.external.map { ServerFolder.all(of: $0, in: "/dev/null") } ?? []
         return {

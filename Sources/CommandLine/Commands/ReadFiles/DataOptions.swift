@@ -17,6 +17,9 @@ struct DataOptions: ParsableArguments {
 
     @OptionGroup var ensemble: EnsembleOptions
 
+    /// The named files, or those of the server in this container.
+    private var named: String? { path ?? OwnServer(ensemble)?.configuration }
+
     /// Finds the files, and all parts of a backup.
     func parts() throws -> DataParts {
         if let path, let backup = try DataParts(backup: path, in: ShownReading(POSIXFileSystem())) {
@@ -27,7 +30,9 @@ struct DataOptions: ParsableArguments {
 
     /// Finds the files; of a backup, those of the newest part.
     func find() throws -> DataPlace {
-        if let path { return try DataPlace.findSome(path, in: ShownReading(POSIXFileSystem())) }
+        if let path = named {
+            return try DataPlace.findSome(path, in: ShownReading(POSIXFileSystem()))
+        }
         let found = try ensemble.find()
         // A server that was stopped long ago lacks the newest transactions.
         let running = found.servers.filter { ServerProcess($0).pid != nil }
@@ -59,10 +64,10 @@ struct DataOptions: ParsableArguments {
     /// unless the user has named the files of one server.
     func clients(of parts: DataParts) -> RecordedClients {
         var clients = RecordedClients()
-        let named = parts.places.flatMap { place in
+        let folders = parts.places.flatMap { place in
             place.clientFolders.map { (path: $0, fileSystem: place.fileSystem) }
         }
-        for folder in path == nil ? ensembleFolders : named {
+        for folder in named == nil ? ensembleFolders : folders {
             do throws(StorageError) {
                 try clients.read(folder.path, in: folder.fileSystem)
             } catch {

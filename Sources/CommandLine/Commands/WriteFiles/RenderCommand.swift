@@ -40,12 +40,12 @@ struct RenderCommand: ParsableCommand {
     var binary = "/usr/local/bin/aviary"
 
     @Option(
-        name: .long, help: "The number of servers at the first start, if servers were added later.")
+        name: .long, help: "Has no effect: the pods record how their ensemble began.")
     var first: Int?
 
     @Option(
         name: .long,
-        help: "File with the administrator's user:password. Default: a new one is created.",
+        help: "File with the administrator's user:password. Default: the first pod makes one.",
         completion: .file())
     var credential: String?
 
@@ -70,7 +70,7 @@ struct RenderCommand: ParsableCommand {
                 ?? (form == .kubernetes
                     ? "aviary:\(AviaryCommand.configuration.version)" : "aviary")
             options.binary = binary
-            options.firstCount = first
+
             let files =
                 switch form {
                 case .compose: [try ComposeFile.render(wanted, options)]

@@ -41,6 +41,23 @@ package enum Container {
         (try? ContainerPlanner.running(in: situation([])))?.health
     }
 
+    /// The plan of the server that runs in this container, and the path of its zoo.cfg; nil if none runs.
+    package static var running: (plan: ContainerPlan, configuration: String)? {
+        guard isContainer, let plan = try? ContainerPlanner.running(in: situation([])),
+            let path = plan.startedConfiguration
+        else { return nil }
+        // With a read-only root, the file is in the data directory.
+        let paths = [path] + plan.storage.prefix(1).map { $0 + "/zoo.cfg" }
+        return paths.first { FileStatus($0) != nil }.map { (plan, $0) }
+    }
+
+    /// Returns the plan for these arguments, and changes nothing.
+    package static func plan(_ arguments: [String], subcommands: Set<String> = [])
+        throws(ContainerProblems) -> ContainerPlan
+    {
+        try ContainerPlanner.plan(situation(arguments), subcommands: subcommands)
+    }
+
     /// Whether `prepare` gives up the rights of root when it starts a server.
     package static var dropsRights: Bool { isFirst() && ContainerRights.successor() != nil }
 
@@ -55,11 +72,14 @@ package enum Container {
     ///
     /// A process that was started as root reads everything as root and gives the folders to the
     /// image's user. It has dropped the rights of root when this method returns. Mistakes in the environment
-    /// are thrown as `ContainerProblems`.
-    package static func prepare(_ arguments: [String], subcommands: Set<String>) throws
+    /// are thrown as `ContainerProblems`. `more` replaces variables of the environment.
+    package static func prepare(
+        _ arguments: [String], subcommands: Set<String>, adding more: [String: String] = [:]
+    ) throws
         -> ContainerPlan
     {
         var found = situation(arguments)
+        found.variables.merge(more) { _, new in new }
         found.countHosts = { name in
             // A host can have an address of each family.
             let families = Dictionary(grouping: NetworkAddress.resolve(name, 1), by: \.isIPv6)
@@ -134,7 +154,13 @@ package enum Container {
                 if try AtomicFile.read(file.path, in: fileSystem) == Array(file.text.utf8) {
                     continue
                 }
-                try AtomicFile.write(Array(file.text.utf8), to: file.path, in: fileSystem)
+                guard file.isPrivate else {
+                    try AtomicFile.write(Array(file.text.utf8), to: file.path, in: fileSystem)
+                    continue
+                }
+                if try fileSystem.exists(file.path) { try fileSystem.remove(file.path) }
+                let bytes = Array(file.text.utf8)
+                try fileSystem.open(file.path, .privately).write(bytes.rawSpan, at: 0)
             }
         } catch {
             guard error.code == .permission else { throw error }
@@ -148,10 +174,14 @@ package enum Container {
     }
 
     /// Runs the server with the zoo.cfg at `path` in this process, and returns its exit code.
-    package static func serve(_ plan: ContainerPlan, _ path: String) throws -> Int32 {
+    package static func serve(_ plan: ContainerPlan, _ path: String, control: ServerControl? = nil)
+        throws -> Int32
+    {
+        ContainerRoot.protect(plan)
         for (name, value) in plan.variables { ProcessEnvironment[name] = value }
         let code = ServerProgram.run(
-            configurationPath: path, log: plan.logOptions, isEnvironmentExplained: true)
+            configurationPath: path, log: plan.logOptions, isEnvironmentExplained: true,
+            control: control)
         // The server may fail because another user's server has left files that this user cannot
         // write.
         if code == 3 { try ContainerRights.check(plan.storage, files: [.read, .write]) }

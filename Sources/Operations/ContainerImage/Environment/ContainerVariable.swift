@@ -31,7 +31,7 @@ struct ContainerVariable {
         case clientTLS
         /// Whether to serve metrics.
         case metrics
-        /// A folder or a file; the planner reads this variable.
+        /// A folder, a file or a login; the planner reads this variable.
         case place
         /// The lowest level to log, perhaps followed by appenders.
         case logLevel
@@ -65,7 +65,9 @@ struct ContainerVariable {
     private static let own: [(String, Meaning)] = [
         ("KAFKA_OPTS", .javaOptions), ("SERVER_JVMFLAGS", .javaOptions), ("JVMFLAGS", .javaOptions),
         ("AVIARY_SPEC", .place), ("AVIARY_JOIN", .place), ("AVIARY_HOME", .accepted),
-        ("AVIARY_LISTEN_FDS", .accepted),
+        ("AVIARY_LISTEN_FDS", .accepted), ("AVIARY_CREDENTIAL", .accepted),
+        ("AVIARY_STATEFUL_SET", .place), ("AVIARY_POD_ADDRESS", .accepted),
+        ("AVIARY_TEMPORARY_VOLUMES", .accepted),
         ("AVIARY_LOG_FILE", .accepted),
         ("AVIARY_LOG_LEVEL", .logLevel), ("AVIARY_LOG_FORMAT", .logFormat),
     ]
@@ -96,10 +98,7 @@ struct ContainerVariable {
         ("ZOOPIDFILE", .accepted),
     ]
 
-    private static let noSASL =
-        "these variables cannot create users yet (ZOO_CFG_java_security_auth_login_config names a "
-        + "JAAS file)"
-    private static let part = "it belongs to a protection that is off"
+    private static let noShellLogin = "a server does not log in as a client"
 
     private static let bitnami: [(String, Meaning)] = [
         ("ZOO_SERVER_ID", .identity), ("ZOO_PORT_NUMBER", .key("clientPort")),
@@ -119,7 +118,7 @@ struct ContainerVariable {
         ("ZOO_LOG_LEVEL", .logLevel), ("ZOO_HEAP_SIZE", .withoutEffect(noJava)),
         ("ZOO_FIPS_MODE", .withoutEffect(noJava)), ("ZOO_HC_TIMEOUT", .accepted),
         ("ALLOW_ANONYMOUS_LOGIN", .accepted), ("BITNAMI_DEBUG", .accepted),
-        ("ZOO_ENABLE_AUTH", .protection(noSASL)), ("ZOO_ENABLE_QUORUM_AUTH", .protection(noSASL)),
+        ("ZOO_ENABLE_AUTH", .place), ("ZOO_ENABLE_QUORUM_AUTH", .place),
         ("ZOO_TLS_CLIENT_ENABLE", .clientTLS),
         ("ZOO_TLS_CLIENT_AUTH", .key("ssl.clientAuth")),
         ("ZOO_TLS_CLIENT_KEYSTORE_FILE", .key("ssl.keyStore.location")),
@@ -136,13 +135,14 @@ struct ContainerVariable {
         ("ZOO_TLS_QUORUM_TRUSTSTORE_FILE", .key("ssl.quorum.trustStore.location")),
         ("ZOO_TLS_QUORUM_TRUSTSTORE_TYPE", .key("ssl.quorum.trustStore.type")),
         ("ZOO_TLS_QUORUM_TRUSTSTORE_PASSWORD", .key("ssl.quorum.trustStore.password")),
-        ("ZOO_CLIENT_USER", .withoutEffect(part)), ("ZOO_CLIENT_PASSWORD", .withoutEffect(part)),
-        ("ZOO_SERVER_USERS", .withoutEffect(part)),
-        ("ZOO_SERVER_PASSWORDS", .withoutEffect(part)),
-        ("ZOO_QUORUM_LEARNER_USER", .withoutEffect(part)),
-        ("ZOO_QUORUM_LEARNER_PASSWORD", .withoutEffect(part)),
-        ("ZOO_QUORUM_SERVER_USERS", .withoutEffect(part)),
-        ("ZOO_QUORUM_SERVER_PASSWORDS", .withoutEffect(part)),
+        ("ZOO_CLIENT_USER", .withoutEffect(noShellLogin)),
+        ("ZOO_CLIENT_PASSWORD", .withoutEffect(noShellLogin)),
+        ("ZOO_SERVER_USERS", .place),
+        ("ZOO_SERVER_PASSWORDS", .place),
+        ("ZOO_QUORUM_LEARNER_USER", .place),
+        ("ZOO_QUORUM_LEARNER_PASSWORD", .place),
+        ("ZOO_QUORUM_SERVER_USERS", .place),
+        ("ZOO_QUORUM_SERVER_PASSWORDS", .place),
         ("ZOO_TLS_PORT_NUMBER", .accepted),
     ]
 

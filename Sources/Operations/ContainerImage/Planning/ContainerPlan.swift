@@ -66,6 +66,8 @@ package struct ContainerPlan: Equatable, Sendable {
         package var path: String
         /// The whole content.
         package var text: String
+        /// Whether only the owner may read it.
+        package var isPrivate = false
     }
 
     /// The settings of the log, as the user wrote them; nil means the default.
@@ -101,6 +103,8 @@ package struct ContainerPlan: Equatable, Sendable {
     private var clientPort = 2181
     /// Variables to set in the server's environment, in place of existing ones.
     package var variables: [String: String] = [:]
+    /// The users that get all rights on the root of a new tree; none if it stays open.
+    package var rootUsers: [String] = []
     /// The action after the files are written.
     package var action: Action
 

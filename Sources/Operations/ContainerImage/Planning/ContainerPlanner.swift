@@ -150,6 +150,7 @@ struct ContainerServerPlanner {
     ) throws(ContainerProblems) -> ContainerPlan {
         let settingsOfFile = PropertiesFile(text)
         var ignored = ContainerSettings()
+        try ContainerLogins(&environment).refuse(with: path)
         environment.apply(to: &ignored)
         guard environment.problems.isEmpty else { throw ContainerProblems(environment.problems) }
         var (configuration, problems) = ServerConfiguration.parse(
@@ -187,10 +188,11 @@ struct ContainerServerPlanner {
         setDefaults()
         let problemsOfSpec = readSpec()
         environment.makeWayForOptions(in: &settings)
+        let logins = ContainerLogins(&environment)
+        logins.apply(to: &settings)
         environment.apply(to: &settings)
-        guard environment.problems.isEmpty, problemsOfSpec.isEmpty else {
-            throw ContainerProblems(environment.problems + problemsOfSpec)
-        }
+        let problems = environment.problems + logins.problems + problemsOfSpec
+        guard problems.isEmpty else { throw ContainerProblems(problems) }
         let data = settings["dataDir"] ?? "/data"
         var path = path
         if settings["reconfigEnabled"] == "true" {
@@ -199,11 +201,15 @@ struct ContainerServerPlanner {
             path = data + "/zoo.cfg"
             adoptCommitted(in: data)
         }
+        let loginFile = logins.file(beside: path, in: &settings)
         let obsolete = try join(data)
         setServerCount()
         if settings["standaloneEnabled"] == "false", !hasMembers {
+            // A pod gets its members at its start; other commands in it plan without them.
+            let isPod = environment.place("AVIARY_STATEFUL_SET") != nil
+            let ofPod = isPod ? ContainerIdentity.id(ofPod: situation.hostName, among: []) : nil
             settings.set(
-                "server.\(environment.identity?.id ?? 1)",
+                "server.\(environment.identity?.id ?? ofPod ?? 1)",
                 "localhost:2888:3888\(impliedClientPort)",
                 "the default")
         }
@@ -212,6 +218,9 @@ struct ContainerServerPlanner {
         plan.variables = environment.serverVariables
         plan.log = environment.log
         plan.obsolete = obsolete
+        plan.files = loginFile
+        // A server that only joins must not close the tree of others.
+        if settings["db.autocreate"] != "false" { plan.rootUsers = logins.rootUsers }
         plan.storage = [data, configuration.logDirectory]
         plan.directories = plan.storage
         if let cut = path.lastIndex(of: "/"), cut > path.startIndex {
@@ -245,6 +254,14 @@ struct ContainerServerPlanner {
             ("maxClientCnxns", "60"), ("standaloneEnabled", "true"), ("admin.enableServer", "true"),
         ] {
             settings.set(key, value, "the default")
+        }
+        guard environment.place("AVIARY_STATEFUL_SET") != nil else { return }
+        // The pods decide among themselves which of them may found the ensemble.
+        for (key, value) in [
+            ("reconfigEnabled", "true"), ("standaloneEnabled", "false"),
+            (ContainerVariables.serverCountKey, "0"),
+        ] {
+            settings.set(key, value, "AVIARY_STATEFUL_SET")
         }
     }
 

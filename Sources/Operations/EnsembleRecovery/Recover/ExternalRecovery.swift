@@ -3,7 +3,7 @@ import DataHistory
 import Formats
 import Messages
 import Salvage
-import Storage
+package import Storage
 import SystemCalls
 
 /// Writes the history of an ensemble that the launcher has not started into new directories.
@@ -19,6 +19,7 @@ package struct ExternalRecovery {
     package init(_ request: RecoveryRequest, _ output: RecoveryOutput) throws {
         var servers = try NamedServers(request.data, output)
         for path in request.copies { try servers.add(copy: path) }
+        if let members = request.restarted { servers.add(members) }
         guard servers.members != nil else {
             throw LauncherError(
                 .wrong,
@@ -29,7 +30,7 @@ package struct ExternalRecovery {
         let (isServing, answering) = servers.ask()
         let disaster = LostMajority(
             inForce: servers.inForce, remains: servers.disks.remains, isServing: isServing,
-            answering: answering)
+            answering: request.restarted == nil ? answering : [])
         do throws(LostMajority.Refusal) {
             report = try disaster.report(without: request.lost)
         } catch {
@@ -38,7 +39,7 @@ package struct ExternalRecovery {
             ).error(error)
         }
         text = DataLossText(report, servers.disks)
-        guard request.above == nil else { return }
+        guard request.above == nil, request.restarted == nil else { return }
         RestoredEpochs(in: request.home, at: WallClock.milliseconds()).advise(
             for: Epoch(restoringAfter: servers.disks.latestEpoch, at: 0),
             if: "other servers have been restored or recovered since these files were written",
@@ -47,6 +48,21 @@ package struct ExternalRecovery {
 
     /// Writes the history into the empty data directories, and says what the operator does next.
     package func write() throws {
+        let history = try history()
+        for path in request.into {
+            try history.write(
+                to: DataDirectories(data: Files.absolute(path)), in: POSIXFileSystem())
+            output.show("recovered into \(path)")
+        }
+        output.note(nextSteps)
+    }
+
+    /// Writes the history into the directories of one server.
+    package func write(to directories: DataDirectories) throws {
+        try history().write(to: directories, in: POSIXFileSystem())
+    }
+
+    private func history() throws -> Continuation {
         guard report.isComplete || request.isLossAccepted else {
             throw LauncherError(
                 "nothing was written. To continue without these writes: \(request.acceptingLoss)"
@@ -64,13 +80,8 @@ package struct ExternalRecovery {
             after: max(servers.disks.latestEpoch, request.above?.epoch ?? .zero),
             endedSessions: report.endsSessions ? best.sessions : [], at: now,
             epochOfOthers: restored.latest)
-        restored.rememberIfPossible(history.nextEpoch, output)
-        for path in request.into {
-            let directories = DataDirectories(data: Files.absolute(path))
-            try history.write(to: directories, in: POSIXFileSystem())
-            output.show("recovered into \(path)")
-        }
-        output.note(nextSteps)
+        if request.restarted == nil { restored.rememberIfPossible(history.nextEpoch, output) }
+        return history
     }
 
     private var nextSteps: Message {

@@ -78,6 +78,9 @@ struct NamedServers {
         try AtomicFile.read(path, in: fileSystem, sizeMax: 1 << 20).map { FileText.decode($0) }
     }
 
+    /// Adds members that no named file has.
+    mutating func add(_ members: Membership) { inForce.append(members) }
+
     /// Adds a backup, or a copy of a data directory.
     mutating func add(copy path: String) throws {
         try disks.add(copy: path, of: identity.map { [$0] } ?? [])

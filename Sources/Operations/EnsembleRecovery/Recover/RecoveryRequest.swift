@@ -16,6 +16,8 @@ package struct RecoveryRequest {
     package var into: [String] = []
     /// A zxid that clients have seen, as the user has written it, and its epoch.
     package var above: (text: String, epoch: Epoch)?
+    /// The members, if the lost servers run again with empty disks, as pods do.
+    package var restarted: Membership?
     let home: EnsembleHome
 
     package init(in home: EnsembleHome) { self.home = home }
@@ -28,6 +30,8 @@ package struct RecoveryRequest {
     /// Returns this command, with `more` in place of `--lost` and the flags.
     func command(_ more: [String] = []) -> Remedy {
         var words: [String] = []
+        // A pod finds its own files.
+        let data = restarted == nil ? data : []
         for (option, paths) in [("--data", data), ("--into", into), ("--also", copies)] {
             words += paths.flatMap { [option, ShellWord.quoted($0)] }
         }

@@ -1,0 +1,107 @@
+import AviaryRecords
+import Formats
+import Messages
+import Runtimes
+import Synchronization
+import SystemCalls
+
+/// Keeps a `ClusterState` up to date, and the addresses of the pods in `KnownAddresses`.
+///
+/// DNS can give the old address of a pod, or none, for half a minute. The API server knows it at once.
+final class ClusterWatch: Sendable {
+    private let pod: Pod
+    private let api: KubernetesAPI
+    private let moved: @Sendable (_ host: String) -> Void
+    /// A command can block the only thread for tasks while it waits for the addresses.
+    private let thread = OwnThread("cluster")
+    private let known = Mutex(ClusterState())
+
+    init(_ pod: Pod, _ api: KubernetesAPI, moved: @escaping @Sendable (String) -> Void = { _ in }) {
+        (self.pod, self.api, self.moved) = (pod, api, moved)
+    }
+
+    var state: ClusterState { known.withLock { $0 } }
+
+    /// Begins to follow the StatefulSet and the record, until the process ends.
+    func followEnsemble() {
+        repeating { [self] () async throws(LauncherError) in
+            do throws(LauncherError) {
+                try await api.watch(.statefulSets, selector: ClusterWatch.named(pod.set)) {
+                    let set = StatefulSet($0, isDeleted: $1)
+                    self.known.withLock { ($0.set, $0.isCurrent) = (set, true) }
+                }
+            } catch {
+                known.withLock { $0.isCurrent = false }
+                throw error
+            }
+        }
+        repeating { [self] () async throws(LauncherError) in
+            try await api.watch(.configMaps, selector: ClusterWatch.named(pod.recordName)) {
+                let record = $1 ? nil : ClusterRecord($0)
+                self.known.withLock { $0.record = record }
+            }
+        }
+    }
+
+    /// Begins to follow the addresses, until the process ends.
+    func followAddresses() {
+        let selector = "labelSelector=kubernetes.io%2Fservice-name%3D\(pod.service)"
+        repeating { [self] () async throws(LauncherError) in
+            let slices = Mutex<[String: JSONValue]>([:])
+            try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
+                let all = slices.withLock { slices in
+                    slices[slice["metadata"]?["name"]?.string ?? ""] = isDeleted ? nil : slice
+                    // Of two families of addresses, the same one always counts.
+                    return slices.values.sorted {
+                        $0["addressType"]?.string ?? "" > $1["addressType"]?.string ?? ""
+                    }
+                }
+                self.adopt(PodEndpoint.all(in: all, of: self.pod.set))
+            }
+        }
+    }
+
+    private func adopt(_ pods: [ServerID: PodEndpoint]) {
+        let old = state.pods ?? [:]
+        for id in Set(old.keys).union(pods.keys) where old[id]?.address != pods[id]?.address {
+            KnownAddresses[pod.host(of: id)] = pods[id]?.address
+            if pods[id] != nil { moved(pod.host(of: id)) }
+        }
+        known.withLock { $0.pods = pods }
+    }
+
+    private static func named(_ name: String) -> String { "fieldSelector=metadata.name%3D\(name)" }
+
+    private func repeating(_ watch: @escaping @Sendable () async throws(LauncherError) -> Void) {
+        Task(executorPreference: thread) { [self] in
+            while true {
+                var pause = 100
+                do throws(LauncherError) { try await watch() } catch {
+                    known.withLock { $0.problem = error.description }
+                    pause = Int.random(in: 1000...2000)
+                }
+                await thread.sleep(milliseconds: pause)
+            }
+        }
+    }
+}
+
+extension Pod {
+    private static let addresses: ClusterWatch? = {
+        guard let pod = current, let api = try? KubernetesAPI() else { return nil }
+        let watch = ClusterWatch(pod, api)
+        watch.followAddresses()
+        return watch
+    }()
+
+    /// Lets a command in a pod reach the other pods at their present addresses.
+    ///
+    /// Without the API server, the command uses DNS.
+    package func followAddresses() {
+        guard let watch = Pod.addresses else { return }
+        for _ in Attempts(seconds: 2, pause: 5) {
+            let state = watch.state
+            if state.pods != nil || state.problem != nil { return }
+        }
+    }
+}

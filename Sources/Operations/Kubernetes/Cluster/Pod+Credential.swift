@@ -1,0 +1,45 @@
+import AviaryRecords
+import Dispatch
+import Ensembles
+import Formats
+import Messages
+import Runtimes
+import Specs
+import Storage
+import Synchronization
+import SystemCalls
+
+// The administrator's password. The first pod makes it, unless the user has named a Secret.
+
+extension Pod {
+    /// The `user:password` in the mounted Secret; nil if the kubelet has not brought one yet.
+    func mountedCredential() throws -> String? {
+        guard let credentialFile, FileStatus(credentialFile) != nil else { return nil }
+        return try CredentialFile.read(credentialFile)
+    }
+
+    /// Returns the `user:password` in the Secret, and makes one if it has none.
+    func credential(_ api: KubernetesAPI) async throws(LauncherError) -> String {
+        let secret = try await api.update(.secrets, secretName) { secret in
+            guard secret["data"]?["credential"] == nil else { return [] }
+            let made = Base64.encode(Array(OperatorCredential.random().authentication.utf8))
+            return [JSONValue.Field("credential", .string(String(decoding: made, as: UTF8.self)))]
+        }
+        let bytes = Base64.decode(secret["data"]?["credential"]?.string ?? "") ?? []
+        return String(String(decoding: bytes, as: UTF8.self).prefix { !$0.isNewline })
+    }
+
+    /// Returns the `user:password` for a command in the pod; nil if it cannot be read.
+    package func awaitCredential() -> String? {
+        if let mounted = try? mountedCredential() { return mounted }
+        let found = Mutex<String?>(nil)
+        let done = DispatchSemaphore(value: 0)
+        Task(executorPreference: OwnThread("credential")) {
+            let text = try? await credential(KubernetesAPI())
+            found.withLock { $0 = text }
+            done.signal()
+        }
+        done.wait()
+        return found.withLock { $0 }
+    }
+}

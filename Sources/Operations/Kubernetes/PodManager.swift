@@ -1,0 +1,121 @@
+import AviaryRecords
+import Messages
+import Runtimes
+import ServerDriver
+
+/// Does the duties of a pod beside its server, and ends the server.
+///
+/// A pod that is told to end first hands over the leadership, then leaves the service, then closes.
+final class PodManager {
+    /// The seconds that probes and kube-proxy need until no new client comes to a pod.
+    private static let drainSeconds = 4.0
+    /// The seconds without a leader after which a pod reports its volume; after twice as many, the reason.
+    private static let leaderlessSeconds = 3.0
+    private static let handOverCountMax = 5
+
+    private let context: PodContext
+    private let leader: PodLeader
+    /// The identity with which the server has started.
+    private let identity: String?
+    private var leaderlessSince: Double?
+    private var drainingSince: Double?
+    private var handOverCount = 0
+    /// When the record may be written again.
+    private var nextWrite = 0.0
+    private var pod: Pod { context.pod }
+    private var control: ServerControl { context.control }
+
+    init(_ context: PodContext, _ leader: PodLeader, identity: String?) {
+        (self.context, self.leader, self.identity) = (context, leader, identity)
+    }
+
+    /// Does what is due; returns the milliseconds until the next call.
+    func pass(isTerminating: Bool) async -> Int {
+        guard let standing = control.standing() else {
+            if isTerminating { control.stop() }
+            return 50
+        }
+        let duties = PodDuties(pod: pod, standing: standing, cluster: context.watch.state)
+        if isTerminating, await leave(duties) { return 200 }
+        control.objection = drainingSince == nil ? duties.objection : "the pod ends"
+        await keepRecord(duties)
+        guard standing.isLeader else {
+            await leader.rest()
+            return 200
+        }
+        return await leader.pass(duties) ?? 200
+    }
+
+    /// Takes the next step of a terminating pod; returns true if it has handed over.
+    private func leave(_ duties: PodDuties) async -> Bool {
+        guard !duties.awaitsRemoval else {
+            drainingSince = nil
+            context.events.state(
+                .info, "Leaving", "\(pod.name) goes on until it is no member any more")
+            return false
+        }
+        if duties.standing.isLeader, handOverCount < PodManager.handOverCountMax,
+            await leader.handOver(duties)
+        {
+            handOverCount += 1
+            // The next pass must not see the old leader.
+            _ = control.standing()
+            return true
+        }
+        let now = context.thread.now
+        drainingSince = drainingSince ?? now
+        if now - (drainingSince ?? now) >= PodManager.drainSeconds || !duties.hasOtherServers {
+            control.stop()
+        }
+        return false
+    }
+
+    private func keepRecord(_ duties: PodDuties) async {
+        let (now, standing) = (context.thread.now, duties.standing)
+        leaderlessSince = standing.hasLeader ? nil : leaderlessSince ?? now
+        let waited = now - (leaderlessSince ?? now)
+        // A server with a leader has data, and its volume need not be read five times a second.
+        guard
+            let volume = standing.hasLeader
+                ? VolumeFacts(hasData: true) : try? context.volume.facts()
+        else { return }
+        if duties.mustRestart(from: identity, hasData: volume.hasData) {
+            context.events.state(.info, "Restarting", "\(pod.name) restarts for another history")
+            return control.stop()
+        }
+        if waited > 2 * PodManager.leaderlessSeconds, drainingSince == nil {
+            context.events.state(.error, "NoQuorum", duties.leaderlessReason.plainText)
+        }
+        guard standing.hasLeader || waited > PodManager.leaderlessSeconds else { return }
+        let beginsAnew = !volume.hasData && duties.beginsAnew
+        await write(duties) { [identity, pod] record in
+            if beginsAnew, record == duties.cluster.record {
+                record = ClusterRecord()
+                return
+            }
+            // The data is older than the record: the chart was installed anew, or replaces another one.
+            if record.members == nil, volume.hasData {
+                (record.members, record.identity) = (standing.members, identity)
+            }
+            guard record.identity == identity else { return }
+            let report: ClusterRecord.Report =
+                volume.hasData ? .data(last: standing.last) : .empty(token: volume.token)
+            record.reports[pod.id] = standing.hasLeader ? nil : report
+        }
+    }
+
+    /// Changes the record, if the change makes a difference to the last known one.
+    private func write(_ duties: PodDuties, _ change: (inout ClusterRecord) -> Void) async {
+        guard let old = duties.cluster.record, duties.cluster.isCurrent,
+            context.thread.now >= nextWrite
+        else { return }
+        var new = old
+        change(&new)
+        guard new.data != old.data else { return }
+        do throws(LauncherError) { try await context.api.updateRecord(of: pod, change) } catch {
+            context.events.state(
+                .warning, "Waiting", "\(pod.recordName) is behind: \(error.description)")
+            nextWrite = context.thread.now + 5
+        }
+    }
+}
