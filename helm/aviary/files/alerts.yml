@@ -1,0 +1,42 @@
+# Documentation/OPERATING.md says why each alert matters and what to do.
+groups:
+  - name: zookeeper
+    rules:
+      - alert: ServerDown
+        expr: up{job="zookeeper"} == 0
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} does not answer"}
+      - alert: ServerWithoutQuorum
+        expr: absent(leader_uptime{job="zookeeper"})
+        for: 1m
+        annotations: {summary: "no server leads: clients get no answers"}
+      - alert: FollowerMissing
+        expr: max(synced_followers{job="zookeeper"}) < max(quorum_size{job="zookeeper"}) - 1
+        for: 5m
+        annotations: {summary: "a voting server does not follow the leader"}
+      - alert: RequestsPileUp
+        expr: outstanding_requests{job="zookeeper"} > 100
+        for: 5m
+        annotations: {summary: "{{ $labels.instance }} has {{ $value }} requests waiting"}
+      - alert: SlowDisk
+        expr: rate(fsynctime_sum{job="zookeeper"}[5m]) / rate(fsynctime_count{job="zookeeper"}[5m]) > 20
+        for: 10m
+        annotations: {summary: "{{ $labels.instance }} needs {{ $value }} ms to sync its log"}
+      - alert: MemoryRunsOut
+        expr: jvm_memory_bytes_used{job="zookeeper"} / jvm_memory_bytes_max{job="zookeeper"} > 0.8
+        for: 5m
+        annotations: {summary: "{{ $labels.instance }} uses over 80 % of its memory"}
+      - alert: TroubleAhead
+        expr: early_warnings{job="zookeeper", key!~"tree|certificates"} > 0
+        for: 5m
+        annotations: {summary: "{{ $labels.instance }} warns about its {{ $labels.key }}: see its log"}
+      - alert: TreeDiffers
+        expr: early_warnings{job="zookeeper", key="tree"} > 0 or increase(digest_mismatches_count{job="zookeeper"}[10m]) > 0
+        annotations: {summary: "{{ $labels.instance }} has other data than the leader: type aviary doctor"}
+      - alert: CertificateExpires
+        expr: early_warnings{job="zookeeper", key="certificates"} > 0
+        for: 5m
+        annotations: {summary: "a certificate of {{ $labels.instance }} expires within 30 days, or has expired: see its log"}
+      - alert: ConnectionsRefused
+        expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
+        annotations: {summary: "{{ $labels.instance }} refuses connections: see maxClientCnxns"}

@@ -1,0 +1,82 @@
+{{/* (list PREFIX MAP): a nested map as a flat one of texts, because `--set config.jute.maxbuffer=…` makes a nested one. */}}
+{{- define "aviary.flat" -}}
+{{- range $key, $value := last . }}
+{{- $name := print (first $) $key }}
+{{- if kindIs "map" $value }}
+{{ include "aviary.flat" (list (print $name ".") $value) }}
+{{- else }}
+{{ $name | quote }}: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The keys of zoo.cfg that the values set, as a map of texts. */}}
+{{- define "aviary.config" -}}
+{{- $v := .Values }}
+{{- $keys := pick $v "tickTime" "initLimit" "syncLimit" "maxClientCnxns" "maxSessionTimeout" "snapCount" "preAllocSize" "autopurge" }}
+{{- $_ := set $keys "clientPort" $v.containerPorts.client }}
+{{- $_ := set $keys "admin.enableServer" true }}
+{{- $_ := set $keys "admin.serverPort" $v.containerPorts.adminServer }}
+{{- with $v.fourlwCommandsWhitelist }}{{ $_ := set $keys "4lw.commands.whitelist" . }}{{ end }}
+{{- if $v.metrics.enabled }}
+{{- $_ := set $keys "metricsProvider.className" "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider" }}
+{{- $_ := set $keys "metricsProvider.httpPort" ($v.metrics.containerPort | default $v.containerPorts.metrics) }}
+{{- end }}
+{{- $all := include "aviary.flat" (list "" $keys) | fromYaml }}
+{{- range $kind := list "client" "quorum" }}
+{{- if (get $v.tls $kind).enabled }}{{ $all = mergeOverwrite $all (include "aviary.tlsConfig" (list $ $kind) | fromYaml) }}{{ end }}
+{{- end }}
+{{- mergeOverwrite $all (include "aviary.flat" (list "" $v.config) | fromYaml) | toYaml }}
+{{- end }}
+
+{{/* The variables of a server. None of them depends on the number of replicas, so scaling restarts no pod. */}}
+{{- define "aviary.environment" -}}
+{{- $v := .Values }}
+{{- $name := include "aviary.fullname" . }}
+{{- $ports := $v.containerPorts }}
+{{- $domain := printf "%s.%s.svc.%s" (include "aviary.headless" .) (include "aviary.namespace" .) $v.clusterDomain }}
+{{- $all := dict "AVIARY_STATEFUL_SET" $name "AVIARY_CREDENTIAL" "/run/aviary/admin/credential" "ZOO_LOG_LEVEL" $v.logLevel }}
+{{- $_ := set $all "AVIARY_POD_ADDRESS" (printf "%s:%v:%v;%v" $domain $ports.follower $ports.election $ports.client) }}
+{{- $_ := set $all "ZOO_DATA_DIR" "/bitnami/zookeeper/data" }}
+{{- $_ := set $all "ZOO_DATA_LOG_DIR" ($v.dataLogDir | default "/bitnami/zookeeper/data") }}
+{{- $_ := set $all "JVMFLAGS" $v.jvmFlags }}
+{{- if not $v.persistence.enabled }}{{ $_ := set $all "AVIARY_TEMPORARY_VOLUMES" "true" }}{{ end }}
+{{- /* With Bitnami's names, `extraEnvVars` can replace these. */}}
+{{- $named := dict "tickTime" "ZOO_TICK_TIME" "initLimit" "ZOO_INIT_LIMIT" "syncLimit" "ZOO_SYNC_LIMIT" "snapCount" "ZOO_SNAPCOUNT"
+  "maxClientCnxns" "ZOO_MAX_CLIENT_CNXNS" "maxSessionTimeout" "ZOO_MAX_SESSION_TIMEOUT" "preAllocSize" "ZOO_PRE_ALLOC_SIZE"
+  "autopurge.purgeInterval" "ZOO_AUTOPURGE_INTERVAL" "autopurge.snapRetainCount" "ZOO_AUTOPURGE_RETAIN_COUNT"
+  "4lw.commands.whitelist" "ZOO_4LW_COMMANDS_WHITELIST" }}
+{{- $extra := list }}
+{{- range $key, $value := include "aviary.config" . | fromYaml }}
+{{- if hasKey $named $key }}
+{{- $_ := set $all (get $named $key) $value }}
+{{- else if regexMatch "^[A-Za-z0-9.]+$" $key }}
+{{- $_ := set $all (print "ZOO_CFG_" (replace "." "_" $key)) $value }}
+{{- else }}
+{{- $extra = append $extra (printf "%s=%s" $key $value) }}
+{{- end }}
+{{- end }}
+{{- $_ := set $all "ZOO_CFG_EXTRA" (join " " $extra) }}
+{{- $secrets := dict }}
+{{- with $v.auth.client }}{{ if .enabled }}
+{{- $all = merge $all (dict "ZOO_ENABLE_AUTH" "yes" "ZOO_SERVER_USERS" .serverUsers) }}
+{{- $secret := tpl .existingSecret $ | default (print $name "-client-auth") }}
+{{- $_ := set $secrets "ZOO_SERVER_PASSWORDS" (dict "name" $secret "key" "server-password") }}
+{{- end }}{{ end }}
+{{- with $v.auth.quorum }}{{ if .enabled }}
+{{- $all = merge $all (dict "ZOO_ENABLE_QUORUM_AUTH" "yes" "ZOO_QUORUM_LEARNER_USER" .learnerUser "ZOO_QUORUM_SERVER_USERS" .serverUsers) }}
+{{- $secret := tpl .existingSecret $ | default (print $name "-quorum-auth") }}
+{{- $_ := set $secrets "ZOO_QUORUM_LEARNER_PASSWORD" (dict "name" $secret "key" "quorum-learner-password") }}
+{{- $_ := set $secrets "ZOO_QUORUM_SERVER_PASSWORDS" (dict "name" $secret "key" "quorum-server-password") }}
+{{- end }}{{ end }}
+{{- $own := include "aviary.render" (list . $v.extraEnvVars) | fromYamlArray }}
+{{- range $own }}{{ $all = omit $all .name }}{{ $secrets = omit $secrets .name }}{{ end }}
+{{- $variables := list }}
+{{- range $key, $value := $all }}
+{{- if $value }}{{ $variables = append $variables (dict "name" $key "value" (replace "$" "$$" $value)) }}{{ end }}
+{{- end }}
+{{- range $key, $source := $secrets }}
+{{- $variables = append $variables (dict "name" $key "valueFrom" (dict "secretKeyRef" $source)) }}
+{{- end }}
+{{- concat $variables $own | toYaml }}
+{{- end }}

@@ -1,0 +1,76 @@
+{{- with .Values.backup }}{{ if .enabled }}
+{{- $name := printf "%s-backup" (include "aviary.fullname" $) }}
+{{- $selector := include "aviary.selector" (list $ "backup") }}
+{{- $hasTLS := $.Values.tls.quorum.enabled }}
+{{- $server := printf "%s:%v" (include "aviary.fullname" $) $.Values.service.ports.client }}
+{{- if $.Values.service.disableBaseClientPort }}{{ $server = printf "%s:%v" (include "aviary.headless" $) $.Values.containerPorts.client }}{{ end }}
+{{- $config := "" }}
+{{- range $key, $value := include "aviary.config" $ | fromYaml }}
+{{- if or (hasPrefix "ssl.quorum." $key) (hasPrefix "sslQuorum" $key) (hasPrefix "jute." $key) (has $key (list "tickTime" "initLimit" "syncLimit")) }}
+{{- $config = printf "%s%s=%s\n" $config $key $value }}
+{{- end }}
+{{- end }}
+{{- if not .existingClaim }}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {{- include "aviary.metadata" (dict "root" $ "name" $name "component" "backup" "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: {{ .size }}}}
+  {{- with include "aviary.storageClass" (list $ .storageClass) }}
+  {{ . }}
+  {{- end }}
+---
+{{- end }}
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "aviary.metadata" (dict "root" $ "name" $name "component" "backup") | nindent 2 }}
+spec:
+  replicas: 1
+  strategy: {type: Recreate}
+  selector:
+    matchLabels: {{- $selector | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "aviary.merged" (list $ $selector $.Values.commonLabels) | nindent 8 }}
+      annotations:
+        # What the backup must share with the servers. As an annotation, a change of it restarts the pod.
+        aviary/config: {{ quote $config }}
+    spec:
+      automountServiceAccountToken: false
+      {{- include "aviary.podSettings" $ | nindent 6 }}
+      containers:
+        - name: backup
+          {{- include "aviary.containerSettings" (list $ .resources) | nindent 10 }}
+          # The pod runs on while the ensemble is down: that is when a recovery needs its files.
+          args:
+            - sh
+            - -c
+            - |
+              trap 'kill $!; wait; exit' TERM
+              while :; do
+                aviary backup /backup/zookeeper --keep={{ .keep }} --server={{ $server }} \
+                  --config=/run/aviary/config/zoo.cfg --credential=/run/aviary/admin/credential &
+                wait
+                sleep 5 &
+                wait
+              done
+          env:
+            - {name: AVIARY_HOME, value: /backup/home}
+          # Ready: it has all changes but those of the last ten seconds.
+          readinessProbe: {exec: {command: [aviary, backup, --status, /backup/zookeeper]}, periodSeconds: 10, timeoutSeconds: 15}
+          volumeMounts:
+            - {name: backup, mountPath: /backup}
+            - {name: config, mountPath: /run/aviary/config, readOnly: true}
+            - {name: admin, mountPath: /run/aviary/admin, readOnly: true}
+            {{- if $hasTLS }}
+            - {name: tls-quorum, mountPath: /run/aviary/tls-quorum, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: backup, persistentVolumeClaim: {claimName: {{ .existingClaim | default $name | quote }}}}
+        - {name: config, downwardAPI: {items: [{path: zoo.cfg, fieldRef: {fieldPath: "metadata.annotations['aviary/config']"}}]}}
+        - {name: admin, secret: {secretName: {{ include "aviary.adminSecret" $ | quote }}, items: [{key: credential, path: credential}]}}
+        {{- if $hasTLS }}
+        {{- include "aviary.tlsVolume" (list $ "quorum") | nindent 8 }}
+        {{- end }}
+{{- end }}{{ end }}

@@ -1,0 +1,4 @@
+{{- range .Values.extraDeploy }}
+---
+{{ include "aviary.render" (list $ .) }}
+{{- end }}

@@ -1,0 +1,25 @@
+{{- $name := include "aviary.fullname" . }}
+{{- if .Values.serviceAccount.create }}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- include "aviary.metadata" (dict "root" . "name" (include "aviary.serviceAccount" .) "annotations" .Values.serviceAccount.annotations) | nindent 2 }}
+---
+{{- end }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- include "aviary.metadata" (dict "root" .) | nindent 2 }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [watch]}
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ensemble], verbs: [get, watch, patch]}
+  {{- if not .Values.admin.existingSecret }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
+  {{- end }}
+  - {apiGroups: [""], resources: [events], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- include "aviary.metadata" (dict "root" .) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "aviary.serviceAccount" . }}, namespace: {{ include "aviary.namespace" . | quote }}}

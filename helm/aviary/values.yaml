@@ -1,0 +1,246 @@
+# The values have the names of Bitnami's ZooKeeper chart, so a release of that chart can be upgraded in place.
+# Documentation/KUBERNETES.md is the manual.
+
+# The number of servers. Change it at any time; the members follow. Three survive one failure, five survive two.
+# The default is that of Bitnami's chart, so that an upgrade keeps the size of a release.
+replicaCount: 1
+
+image:
+  registry: ""
+  repository: aviary
+  # Default: the version of the chart.
+  tag: ""
+  digest: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Objects are named RELEASE-zookeeper, or RELEASE if that has the word zookeeper in it.
+nameOverride: ""
+fullnameOverride: ""
+namespaceOverride: ""
+clusterDomain: cluster.local
+commonLabels: {}
+commonAnnotations: {}
+# Further objects.
+extraDeploy: []
+
+# --- The servers
+
+# Any key of zoo.cfg, such as `jute.maxbuffer: 4194304`. A change restarts the pods one by one.
+config: {}
+tickTime: 2000
+initLimit: 10
+syncLimit: 5
+maxClientCnxns: 60
+maxSessionTimeout: 40000
+snapCount: 100000
+preAllocSize: 65536
+# Default: the words that are cheap and show no session ids.
+fourlwCommandsWhitelist: ""
+autopurge:
+  snapRetainCount: 10
+  # Hours; 0 keeps all files.
+  purgeInterval: 1
+logLevel: INFO
+# Only -Dzookeeper.KEY=VALUE and -Djute.maxbuffer=… have an effect.
+jvmFlags: ""
+extraEnvVars: []
+extraEnvVarsCM: ""
+extraEnvVarsSecret: ""
+
+containerPorts:
+  client: 2181
+  tls: 3181
+  follower: 2888
+  election: 3888
+  adminServer: 8080
+  metrics: 9141
+
+# --- Storage. Kubernetes refuses later changes of these values.
+
+persistence:
+  # Without it, the data of a server ends with its pod.
+  enabled: true
+  storageClass: ""
+  size: 8Gi
+  accessModes: [ReadWriteOnce]
+  annotations: {}
+  labels: {}
+  selector: {}
+  dataLogDir:
+    size: 8Gi
+    selector: {}
+# A path such as /datalog gives the transaction log a volume of its own.
+dataLogDir: ""
+
+# --- Resources and scheduling
+
+# Default: requests of 100m CPU and 128Mi, and no limits. A server keeps all data in memory.
+resources: {}
+# soft: prefer one server for each node; hard: require it; "": neither. `affinity` replaces it.
+podAntiAffinityPreset: soft
+affinity: {}
+# Default: spread over zones as far as possible.
+topologySpreadConstraints: []
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+schedulerName: ""
+# A pod that is scaled away waits at most this long until it is no member any more.
+terminationGracePeriodSeconds: 120
+updateStrategy:
+  type: RollingUpdate
+pdb:
+  create: true
+  maxUnavailable: 1
+  minAvailable: ""
+
+podLabels: {}
+podAnnotations: {}
+hostAliases: []
+dnsPolicy: ""
+dnsConfig: {}
+initContainers: []
+sidecars: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# --- Security
+
+podSecurityContext:
+  enabled: true
+  fsGroup: 1001
+  fsGroupChangePolicy: OnRootMismatch
+containerSecurityContext:
+  enabled: true
+  runAsUser: 1001
+  runAsGroup: 1001
+  runAsNonRoot: true
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities:
+    drop: [ALL]
+  seccompProfile:
+    type: RuntimeDefault
+
+serviceAccount:
+  create: true
+  name: ""
+  annotations: {}
+
+# The login that may change the members. By default, the first pod makes a password in the Secret NAME-operator.
+admin:
+  # A Secret whose key `credential` is user:password.
+  existingSecret: ""
+
+# Logins with user and password (SASL). Lists are separated by commas.
+auth:
+  client:
+    enabled: false
+    serverUsers: ""
+    # A Secret whose key `server-password` lists the passwords. Or write them into serverPasswords.
+    existingSecret: ""
+    serverPasswords: ""
+  quorum:
+    enabled: false
+    learnerUser: ""
+    serverUsers: ""
+    # A Secret with the keys `quorum-learner-password` and `quorum-server-password`. Or write the next two values.
+    existingSecret: ""
+    learnerPassword: ""
+    serverPasswords: ""
+
+tls:
+  client:
+    enabled: false
+    # A Secret of the type kubernetes.io/tls with tls.crt, tls.key and ca.crt, as cert-manager writes it.
+    secretName: ""
+    # Whether clients must show a certificate: none, want or need. Default: none.
+    auth: ""
+    # In place of secretName: a Secret with Java key stores, and one with their passwords.
+    existingSecret: ""
+    existingSecretKeystoreKey: zookeeper.keystore.jks
+    existingSecretTruststoreKey: zookeeper.truststore.jks
+    passwordsSecretName: ""
+    passwordsSecretKeystoreKey: keystore-password
+    passwordsSecretTruststoreKey: truststore-password
+  # Between the servers, with the same values. After a change of `enabled`, delete all pods at once.
+  quorum:
+    enabled: false
+    secretName: ""
+    # Default: need with secretName, none with existingSecret.
+    auth: ""
+    existingSecret: ""
+    existingSecretKeystoreKey: zookeeper.keystore.jks
+    existingSecretTruststoreKey: zookeeper.truststore.jks
+    passwordsSecretName: ""
+    passwordsSecretKeystoreKey: keystore-password
+    passwordsSecretTruststoreKey: truststore-password
+
+# --- Network
+
+service:
+  type: ClusterIP
+  ports:
+    client: 2181
+    tls: 3181
+    follower: 2888
+    election: 3888
+  nodePorts:
+    client: ""
+    tls: ""
+  # Offer only the port with TLS. The network policy then closes the other one to all but the servers.
+  disableBaseClientPort: false
+  clusterIP: ""
+  loadBalancerIP: ""
+  loadBalancerSourceRanges: []
+  externalTrafficPolicy: Cluster
+  sessionAffinity: None
+  annotations: {}
+  extraPorts: []
+  headless:
+    annotations: {}
+    servicenameOverride: ""
+
+# Only the servers and the backup reach the quorum, election and admin ports.
+networkPolicy:
+  enabled: true
+  # If false, clients need the label NAME-client: "true", or the labels below.
+  allowExternal: true
+  ingressNSMatchLabels: {}
+  ingressNSPodMatchLabels: {}
+  extraIngress: []
+
+# --- Monitoring and backup
+
+metrics:
+  enabled: false
+  service:
+    type: ClusterIP
+    port: 9141
+    annotations: {}
+  serviceMonitor:
+    enabled: false
+    namespace: ""
+    additionalLabels: {}
+    interval: ""
+    scrapeTimeout: ""
+    relabelings: []
+    metricRelabelings: []
+  prometheusRule:
+    enabled: false
+    namespace: ""
+    additionalLabels: {}
+    # Default: Aviary's alerts.
+    rules: []
+
+# A pod that copies every change to a volume of its own. The volume stays after `helm uninstall`.
+backup:
+  enabled: false
+  # How far back every moment can be restored.
+  keep: 7d
+  size: 20Gi
+  storageClass: ""
+  existingClaim: ""
+  # Default: as the servers. It needs up to twice the memory of a server.
+  resources: {}
