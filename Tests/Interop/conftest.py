@@ -21,6 +21,7 @@ pytest.register_assert_rewrite("harness")
 from harness import clients, logs, places  # noqa: E402
 from harness.backups import backup  # noqa: E402, F401  (each F401 marks fixtures)
 from harness.budget import budget  # noqa: E402
+from harness.cluster import cluster, module_cluster  # noqa: E402, F401
 from harness.ensemble import Ensemble  # noqa: E402
 from harness.image import module_engine  # noqa: E402, F401
 from harness.server import Server  # noqa: E402

@@ -111,7 +111,14 @@ class_archive() {
     [ -e "$tools/zookeeper-3.9.5.jsa" ] || (cd Tests/Interop && "$tools/venv/bin/python" -m harness.class_archive)
 }
 
+# Debian has no Helm. Without it and without micromamba, the tests of the chart say that they are skipped.
+helm_program() {
+    [ -x "$tools/helm/bin/helm" ] || ! command -v micromamba >/dev/null ||
+        micromamba create -y -q -p "$tools/helm" -c conda-forge kubernetes-helm >/dev/null
+}
+
 system_packages
+helm_program
 virtual_environment
 reference_server
 c_client

@@ -20,8 +20,8 @@ def libraries(files):
     return {path for path in re.findall(r"(/\S+) \(0x", shown) if "/jvm/" not in path}
 
 
-def build(engine, folder, name):
-    """Makes the image. Like the official one, it reads /conf/zoo.cfg and ZOO_MY_ID, and has its data in the volume /data."""
+def assemble(folder):
+    """Returns the root of the image: Java in /jvm, the jars in /zookeeper, and a shell."""
     root = pathlib.Path(folder) / "apache"
     java = pathlib.Path(os.path.realpath(shutil.which("java"))).parents[1]
     shutil.copytree(java, root / "jvm", symlinks=False, ignore_dangling_symlinks=True,
@@ -38,6 +38,12 @@ def build(engine, folder, name):
     (root / "start.sh").chmod(0o755)
     (root / "tmp").chmod(0o1777)
     os.chown(root / "data", 1000, 1000)
+    return root
+
+
+def build(engine, folder, name):
+    """Makes the image. Like the official one, it reads /conf/zoo.cfg and ZOO_MY_ID, and has its data in the volume /data."""
+    root = assemble(folder)
     tar = subprocess.Popen(["tar", "-C", str(root), "-c", "."], stdout=subprocess.PIPE)
     changes = [word for change in ("USER 1000:1000", 'VOLUME ["/data"]', 'ENTRYPOINT ["/start.sh"]', "EXPOSE 2181") for word in ("-c", change)]
     subprocess.run([engine.client, "import", *changes, "-", name], stdin=tar.stdout, check=True, capture_output=True)

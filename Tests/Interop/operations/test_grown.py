@@ -1,7 +1,9 @@
 """An ensemble of containers that has grown stays one ensemble when its first servers lose their volumes.
 
-The entrypoint runs as plain processes on simulated hosts, with the environment of the rendered manifests.
+The entrypoint runs as plain processes on simulated hosts, with the environment of a StatefulSet that has a fixed list of servers.
 """
+import base64
+import hashlib
 import os
 import pathlib
 import shutil
@@ -13,13 +15,14 @@ import pytest
 
 from harness import places
 from harness.hosts import Hosts, NoHosts
-from harness.manifests import pod_environment, render
+from harness.manifests import render
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(150)]
+DIGEST = "super:" + base64.b64encode(hashlib.sha1(b"super:secret").digest()).decode()
 COUNT = "ZOO_CFG_aviary_serverCount"
 # The variables that a server lacks. Aviary 0.1.0 rendered no count, and compose has no service for all servers.
-FORMS = {"rendered": [], "released": [COUNT], "compose": [COUNT, "KUBERNETES_SERVICE_HOST"]}
+FORMS = {"counted": [], "released": [COUNT], "compose": [COUNT, "KUBERNETES_SERVICE_HOST"]}
 
 
 class Pods:
@@ -28,32 +31,36 @@ class Pods:
     def __init__(self, folder: pathlib.Path, hosts: Hosts, first: int, form: str) -> None:
         self.folder, self.hosts, self.first, self.form = folder, hosts, first, form
         self.running: dict[int, subprocess.Popen] = {}
+        # The pods that have moved to another host.
+        self.hosts_of: dict[int, int] = {}
         (folder / "credential").write_text("super:secret\n")
         (folder / "nsswitch.conf").write_text("hosts: files\n")
         (folder / "host.conf").write_text("multi on\n")
         self.scale(first)
 
     def address(self, ordinal: int) -> str:
-        return self.hosts.address(ordinal + 1)
+        return self.hosts.address(self.hosts_of.get(ordinal, ordinal + 1))
 
     def scale(self, count: int) -> None:
-        yaml = pytest.importorskip("yaml")
-        spec = self.folder / "zk.yaml"
-        spec.write_text(f"ensemble: zk\nconfig: {{tickTime: 500}}\nservers: {count}\n")
-        self.manifests = list(yaml.safe_load_all(
-            render("kubernetes", spec, "--first", self.first, "--credential", self.folder / "credential")))
+        self.count = count
         lines = [f"{self.address(each)} {name}\n" for each in range(count) for name in (f"zk-{each}.zk-servers", "zk-servers")]
         (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(lines))
 
+    def environment(self, ordinal: int) -> dict[str, str]:
+        servers = " ".join(f"server.{each + 1}=zk-{each}.zk-servers:2888:3888;2181" for each in range(self.first))
+        return {"ZOO_SERVERS": servers, "AVIARY_JOIN": f"zk-{ordinal}.zk-servers:2888:3888;2181", COUNT: str(self.count),
+                "ZOO_CFG_reconfigEnabled": "true", "ZOO_STANDALONE_ENABLED": "false", "ZOO_TICK_TIME": "500", "ZOO_INIT_LIMIT": "10",
+                "ZOO_SYNC_LIMIT": "5", "ZOO_CFG_DigestAuthenticationProvider_superDigest": DIGEST}
+
     def command(self, ordinal: int, *words: object) -> list[str]:
         mounts = "".join(f"mount --bind {self.folder / name} /etc/{name} && " for name in ("hosts", "nsswitch.conf", "host.conf"))
-        return ["ip", "netns", "exec", self.hosts.all[ordinal + 1], "unshare", "--mount", "--uts", "sh", "-c",
+        return ["ip", "netns", "exec", self.hosts.all[self.hosts_of.get(ordinal, ordinal + 1)], "unshare", "--mount", "--uts", "sh", "-c",
                 f'{mounts}hostname zk-{ordinal} && exec "$0" "$@"', str(places.aviary_binary()), *map(str, words)]
 
     def start(self, ordinals: Iterable[int]) -> None:
         for ordinal in ordinals:
             volume = str(self.folder / f"volume{ordinal}")
-            variables = {**pod_environment(self.manifests, f"zk-{ordinal}"), "KUBERNETES_SERVICE_HOST": "none",
+            variables = {**self.environment(ordinal), "KUBERNETES_SERVICE_HOST": "none",
                          "PATH": os.environ["PATH"], "ZOO_DATA_DIR": volume, "ZOO_DATA_LOG_DIR": volume}
             variables = {name: value for name, value in variables.items() if name not in FORMS[self.form]}
             with open(self.folder / f"log{ordinal}", "a") as log:
@@ -84,15 +91,16 @@ class Pods:
             eventually(lambda ask=ask: subprocess.run(ask, capture_output=True).returncode == 0, 60, f"zk-{ordinal} ready", every=0.2)
 
     def grow(self, count: int) -> None:
-        """Founds the ensemble, creates /precious, and grows it as the manual says."""
+        """Founds the ensemble, creates /precious, and grows it."""
         self.start(range(self.first))
         self.wait_ready(range(self.first))
         self.cli(0, "create", "/precious", "kept")
         self.scale(count)
         self.start(range(self.first, count))
         self.wait_ready(range(count))
-        [members] = [each for each in self.manifests if each["kind"] == "Deployment"]
-        (self.folder / "wanted.yaml").write_text(members["spec"]["template"]["metadata"]["annotations"]["spec"])
+        ports = "{client: 2181, quorum: 2888, election: 3888}"
+        servers = "".join(f"  - {{id: {each + 1}, host: zk-{each}.zk-servers, ports: {ports}}}\n" for each in range(count))
+        (self.folder / "wanted.yaml").write_text(f"ensemble: zk\nruntime: external\nservers:\n{servers}")
         ran = subprocess.run(self.command(0, "apply", self.folder / "wanted.yaml", "--credential", self.folder / "credential"),
                              env=dict(os.environ, AVIARY_HOME=str(self.folder / "home")), text=True, capture_output=True, timeout=90)
         assert ran.returncode == 0, ran.stdout + ran.stderr
@@ -124,24 +132,12 @@ def pods(tmp_path: pathlib.Path) -> Iterator[Callable[[int, int, str], Pods]]:
             print(f"--- {log.name}\n{log.read_text()[-2500:]}")
 
 
-def test_growth_does_not_change_the_pods(tmp_path: pathlib.Path) -> None:
-    """Kubernetes would restart the servers. A new pod learns the number of servers all the same."""
-    yaml = pytest.importorskip("yaml")
-    templates = []
-    for count in (1, 3):
-        (tmp_path / "zk.yaml").write_text(f"ensemble: zk\nservers: {count}\n")
-        manifests = list(yaml.safe_load_all(render("kubernetes", tmp_path / "zk.yaml", "--first", 1)))
-        assert pod_environment(manifests, "zk-0")[COUNT] == str(count)
-        templates += [each["spec"]["template"] for each in manifests if each["kind"] == "StatefulSet"]
-    assert templates[0] == templates[1]
-
-
 def test_observers_count_for_a_new_ensemble(make_ensemble: Callable) -> None:
     assert f'{COUNT}: "3"' in render("compose")
     make_ensemble(4, observers=(4,), config={"aviary.serverCount": 4}).start().wait_ready()
 
 
-@pytest.mark.parametrize(("first", "count", "form"), [(1, 3, "rendered"), (3, 5, "rendered"), (1, 3, "compose"), (3, 5, "compose")])
+@pytest.mark.parametrize(("first", "count", "form"), [(1, 3, "counted"), (3, 5, "counted"), (1, 3, "compose"), (3, 5, "compose")])
 def test_first_servers_with_lost_volumes_join_again(pods: Callable[..., Pods], first: int, count: int, form: str) -> None:
     grown = pods(first, count, form)
     lost = range(count // 2)
@@ -152,7 +148,7 @@ def test_first_servers_with_lost_volumes_join_again(pods: Callable[..., Pods], f
     grown.assert_one_ensemble()
 
 
-@pytest.mark.parametrize(("first", "count", "form"), [(1, 3, "rendered"), (1, 3, "released"), (3, 5, "released")])
+@pytest.mark.parametrize(("first", "count", "form"), [(1, 3, "counted"), (1, 3, "released"), (3, 5, "released")])
 def test_silence_of_the_others_founds_no_ensemble(pods: Callable[..., Pods], first: int, count: int, form: str) -> None:
     grown = pods(first, count, form)
     lost = range(count // 2)
@@ -184,3 +180,28 @@ def test_both_halves_of_a_split_ensemble_log_an_error(pods: Callable[..., Pods])
     grown.start([0])
     grown.wait_ready([0])
     assert grown.cli(0, "get", "/precious") == "kept\n"
+
+
+def test_member_is_reached_at_a_new_address_that_dns_does_not_know(tmp_path: pathlib.Path) -> None:
+    """zk-2 comes back with another address, and the ensemble needs it. DNS keeps the old address."""
+    try:
+        hosts = Hosts(tmp_path, 4)
+    except NoHosts as error:
+        pytest.skip(str(error))
+    moving = Pods(tmp_path, hosts, 3, "counted")
+    try:
+        moving.start(range(3))
+        moving.wait_ready(range(3))
+        moving.stop([2])
+        moving.wait_ready([0, 1])
+        moving.hosts_of[2] = 4
+        moving.start([2])
+        moving.wait_ready([2])
+        moving.stop([1])
+        moving.wait_ready([0, 2])
+        moving.cli(0, "create", "/moved", "reached")
+        assert moving.cli(2, "get", "/moved") == "reached\n"
+        assert f"has called from {moving.address(2)}" in moving.log(0)
+    finally:
+        moving.stop(moving.running)
+        hosts.close()

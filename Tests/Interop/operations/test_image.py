@@ -15,7 +15,6 @@ from harness import apache_image, engine as engines, places
 from harness.image import say
 from harness.launcher import Launcher
 from harness.load import Load
-from harness.manifests import pod_environment
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(150)]
@@ -583,89 +582,6 @@ def test_rendered_compose_file_starts_an_ensemble_with_tls(engine, project, tmp_
     assert not (tls / "server.pem").exists()
 
 
-def start_pods(engine, network, manifests, ordinals, name="orders"):
-    """Starts containers with the names, the environment and the rights of the pods in a stateful set."""
-    [pods] = [each for each in manifests if each["kind"] == "StatefulSet"]
-    started = []
-    for ordinal in ordinals:
-        pod = f"{name}-{ordinal}"
-        words = [word for key, value in pod_environment(manifests, pod).items() for word in ("-e", f"{key}={value}")]
-        started.append(engine.run(
-            "--net", network, "--hostname", pod, "--network-alias", f"{pod}.{pods['spec']['serviceName']}", "--read-only",
-            "--cap-drop", "ALL", "--security-opt", "no-new-privileges", "--user", "1000:1000", *words, engine.image))
-    return started
-
-
-def change_members(engine, network, manifests, folder):
-    """Runs the pod of the deployment `members` as Kubernetes does: first the init container, then the container that waits."""
-    [pod] = [each["spec"]["template"] for each in manifests if each["kind"] == "Deployment"]
-    [secret] = [each for each in manifests if each["kind"] == "Secret"]
-    [volume] = [each for each in pod["spec"]["volumes"] if each["name"] == "spec"]
-    [item] = volume["downwardAPI"]["items"]
-    assert item["fieldRef"]["fieldPath"] == "metadata.annotations['spec']"
-    for place, file, text in (("spec", item["path"], pod["metadata"]["annotations"]["spec"]),
-                              ("operator", "credential", secret["stringData"]["credential"])):
-        (folder / place).mkdir(exist_ok=True)
-        (folder / place / file).write_text(text)
-    folder.chmod(0o755)
-    [apply], [done] = pod["spec"]["initContainers"], pod["spec"]["containers"]
-    said = engine("run", "--rm", "--net", network, "--read-only", "--user", "1000:1000", "-v", f"{folder / 'spec'}:/spec:ro",
-                  "-v", f"{folder / 'operator'}:/operator:ro", engine.image, *map(str, apply["args"]), seconds=90)
-    waiting = engine.run("--read-only", "--user", "1000:1000", engine.image, *done["args"])
-    assert waiting.inspect()["State"]["Running"]
-    engine("stop", "-t", "20", waiting.id)
-    assert waiting.inspect()["State"]["ExitCode"] == 0, "the container did not stop until the engine killed it"
-    return said
-
-
-def test_ensemble_in_a_stateful_set_grows_and_shrinks(engine, kazoo, tmp_path):
-    """The test does the work of Kubernetes: it first starts the pods of the manifests, and then changes the members."""
-    yaml = pytest.importorskip("yaml")
-    credential = tmp_path / "credential"
-    credential.write_text("super:secret\n")
-
-    def manifests(count):
-        spec = tmp_path / "orders.yaml"
-        spec.write_text(f"ensemble: orders\nconfig: {{tickTime: 500}}\nservers: {count}\n")
-        return list(yaml.safe_load_all(render("kubernetes", spec, "--first", 3, "--credential", credential)))
-    network = engine.network()
-    pods = start_pods(engine, network, manifests(3), range(3))
-    for pod in pods:
-        pod.wait_ready()
-    assert "nothing to change" in change_members(engine, network, manifests(3), tmp_path)
-    client = kazoo(",".join(f"{pod.addresses[0]}:2181" for pod in pods))
-    client.create("/kept", b"all the while")
-
-    def members():
-        """The client's server may learn of a change a little later, or close its connections."""
-        client.retry(client.sync, "/zookeeper/config")
-        return client.retry(client.get, "/zookeeper/config")[0]
-    # Two new pods follow the leader. They have no vote until the members change.
-    pods += start_pods(engine, network, manifests(5), (3, 4))
-    for pod in pods[3:]:
-        pod.wait_ready()
-        assert "joins as an observer" in pod.log
-    assert b"server.4" not in members()
-    say(change_members(engine, network, manifests(5), tmp_path).splitlines()[-1])
-    config = members().decode()
-    assert [f"server.{number}=orders-{number - 1}.orders-servers:2888:3888:participant" in config for number in range(1, 6)] == [
-        True] * 5
-    # After a restart, a pod keeps its new role. The role in its environment no longer matters.
-    engine("restart", pods[4].id)
-    pods[4].wait_ready()
-    assert pods[4].health() == "ready: follower"
-    change_members(engine, network, manifests(3), tmp_path)
-    assert b"server.4" not in members()
-    # Pods that start again with their old volumes can become members again.
-    engine("stop", pods[3].id, pods[4].id)
-    engine("start", pods[3].id, pods[4].id)
-    for pod in pods[3:]:
-        pod.wait_ready()
-    change_members(engine, network, manifests(5), tmp_path)
-    assert b"server.5" in members()
-    assert client.get("/kept")[0] == b"all the while"
-
-
 def test_http_probes_answer_with_status_and_reason(engine):
     """Load balancers and Kubernetes read the status code of a probe. The body gives the reason."""
     import urllib.error
@@ -852,3 +768,24 @@ def kept(engine, name):
     return (shown["HostConfig"]["PortBindings"], shown["HostConfig"]["Memory"], shown["HostConfig"]["RestartPolicy"]["Name"],
             [each for each in shown["Config"]["Env"] if each.startswith("ZOO")], list(shown["NetworkSettings"]["Networks"]),
             sorted((each["Destination"], each.get("Name")) for each in shown["Mounts"] if each["Destination"] in ("/conf", "/data")))
+
+
+def test_bitnamis_users_and_passwords(engine, kazoo):
+    """Two servers need each other, so they have logged in. Aviary's commands in a container mean its ensemble."""
+    from kazoo.exceptions import AuthFailedError, NoAuthError
+    variables = {"ZOO_SERVERS": "zoo1:2888:3888,zoo2:2888:3888", "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann,bob",
+                 "ZOO_SERVER_PASSWORDS": "one,two", "ZOO_ENABLE_QUORUM_AUTH": "yes", "ZOO_QUORUM_LEARNER_USER": "peer",
+                 "ZOO_QUORUM_LEARNER_PASSWORD": "three", "ZOO_QUORUM_SERVER_USERS": "peer", "ZOO_QUORUM_SERVER_PASSWORDS": "three"}
+    words = ["--net", engine.network(), "--read-only", *(word for pair in variables.items() for word in ("-e", "=".join(pair)))]
+    servers = [engine.run(*words, "--hostname", name, "--network-alias", name, engine.image) for name in ("zoo1", "zoo2")]
+    eventually(lambda: any("have rights on /zookeeper/quota" in each.log for each in servers), 60, "the ACLs", every=0.2)
+    address = f"{servers[0].wait_ready().addresses[0]}:2181"
+    kazoo(address, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "two"}).create("/mine")
+    with pytest.raises(NoAuthError):
+        kazoo(address).create("/anyones")
+    with pytest.raises(AuthFailedError):
+        kazoo(address, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "one"}).exists("/")
+    assert "quorum.auth.serverRequireSasl=true" in servers[0].log and "three" not in servers[0].log
+    assert sorted(each["mode"] for each in json.loads(servers[1].exec("aviary", "status", "--json"))["servers"]) == ["follower", "leader"]
+    assert "as sasl:bob" in eventually(lambda: "bob" in (said := servers[0].exec("aviary", "history", "/mine")) and said, 20, "the user")
+    assert "error" not in [each["severity"] for each in json.loads(servers[0].exec("aviary", "doctor", "--json"))]

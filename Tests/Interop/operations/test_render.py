@@ -1,6 +1,6 @@
 """Tests of `aviary render`: its Kubernetes manifests and its systemd units are valid, and servers run from the units.
 
-test_image.py starts the rendered compose files and the pods of a stateful set.
+test_image.py starts the rendered compose files, and test_kubernetes.py the manifests.
 """
 import os
 import re
@@ -43,22 +43,22 @@ def test_manifests_are_valid(spec, version):
         validate.validate(document, version, strict=True)
         documents.remove(document)
     kinds = [document["kind"] for document in documents]
-    assert kinds == ["Service", "Service", "PodDisruptionBudget", "Secret", "ConfigMap", "StatefulSet", "Deployment"]
+    assert kinds == ["Service", "Service", "PodDisruptionBudget", "Secret", "ConfigMap", "ServiceAccount", "Role", "RoleBinding",
+                     "StatefulSet", "Deployment"]
     for document in documents:
         validate.validate(document, version, strict=True)
-    [container] = documents[5]["spec"]["template"]["spec"]["containers"]
+    [container] = documents[8]["spec"]["template"]["spec"]["containers"]
     names = [variable["name"] for variable in container["env"]]
     assert len(names) == len(set(names)), names
     wants_tls = "secured.yaml" in str(spec)
     assert ({"name": "client-tls", "containerPort": 2281} in container["ports"]) == wants_tls
     assert ({"name": "ZOO_CFG_secureClientPort", "value": "2281"} in container["env"]) == wants_tls
     mounted = {each["mountPath"] for each in container["volumeMounts"]}
-    assert mounted == {"/data", "/conf"} | ({f"/etc/zookeeper/{name}" for name in ("server.p12", "trust.pem", "quorum.p12")}
-                                            if wants_tls else set())
+    assert mounted == {"/data", "/run/aviary/admin"} | ({"/run/aviary/files"} if wants_tls else set())
     # The validator must find a mistake, or its success proves nothing.
-    documents[5]["spec"]["template"]["spec"]["containers"][0]["image"] = 7
+    documents[8]["spec"]["template"]["spec"]["containers"][0]["image"] = 7
     with pytest.raises(validate.ValidationError):
-        validate.validate(documents[5], version, strict=True)
+        validate.validate(documents[8], version, strict=True)
 
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="there is no systemd-analyze")

@@ -1,0 +1,88 @@
+"""The Helm chart without a cluster: what it renders, and what it refuses. test_kubernetes.py installs it."""
+import pathlib
+import shutil
+import subprocess
+
+import kubernetes_validate
+import pytest
+import yaml
+
+from harness import places
+from harness.chart import CHART, helm, template
+
+pytestmark = pytest.mark.ours
+EVERYTHING = {
+    "replicaCount": 5, "dataLogDir": "/datalog", "commonLabels": {"team": "{{ .Release.Name }}"}, "commonAnnotations": {"a": "b"},
+    "global": {"imageRegistry": "example.com", "imagePullSecrets": ["one"], "defaultStorageClass": "fast"},
+    "image": {"pullSecrets": [{"name": "two"}]}, "config": {"jute": {"maxbuffer": 4194304}, "a_b": True, "ssl.quorum.protocol": "$(X)"},
+    "extraEnvVars": [{"name": "ZOO_LOG_LEVEL", "value": "warn"}], "extraEnvVarsCM": "more", "podAntiAffinityPreset": "hard",
+    "nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "zk", "operator": "Exists"}], "priorityClassName": "high",
+    "resources": {"limits": {"memory": "1Gi"}}, "podAnnotations": {"c": "d"}, "podLabels": {"e": "f"},
+    "tls": {"client": {"enabled": True, "existingSecret": "stores", "keystorePassword": "p", "truststorePassword": "q"},
+            "quorum": {"enabled": True, "secretName": "tls"}},
+    "auth": {"client": {"enabled": True, "serverUsers": "ann", "serverPasswords": "secret"}},
+    "service": {"type": "NodePort", "nodePorts": {"tls": 31000}, "disableBaseClientPort": True},
+    "networkPolicy": {"allowExternal": False, "ingressNSMatchLabels": {"g": "h"}}, "pdb": {"minAvailable": 3},
+    "metrics": {"enabled": True, "serviceMonitor": {"enabled": True, "interval": "10s"}, "prometheusRule": {"enabled": True}},
+    "backup": {"enabled": True}, "enabled": True, "heapSize": 512,
+}
+
+
+def pods(documents: list[dict]) -> dict:
+    [found] = [each["spec"]["template"] for each in documents if each["kind"] == "StatefulSet"]
+    return found
+
+
+@pytest.mark.parametrize("values", [{}, EVERYTHING])
+def test_chart_is_valid(values: dict) -> None:
+    ran = helm("lint", "--strict", CHART, values=values)
+    assert ran.returncode == 0, ran.stdout
+    for document in template(values):
+        assert not document["kind"].startswith(("Cluster", "Custom"))
+        if not document["apiVersion"].startswith("monitoring."):
+            kubernetes_validate.validate(document, "1.30", strict=True)
+
+
+def test_rendering_is_the_same_each_time_and_has_no_password() -> None:
+    assert helm("template", "zk", CHART).stdout == helm("template", "zk", CHART).stdout
+    assert [set(each) & {"data", "stringData"} for each in template({}) if each["kind"] in ("Secret", "ConfigMap")] == [set(), set()]
+
+
+def test_number_of_replicas_is_not_in_the_pods() -> None:
+    assert pods(template({**EVERYTHING, "replicaCount": 1})) == pods(template(EVERYTHING))
+
+
+def test_values_reach_the_server() -> None:
+    [container] = pods(template(EVERYTHING))["spec"]["containers"]
+    variables = {each["name"]: each.get("value") for each in container["env"]}
+    assert len(variables) == len(container["env"])
+    assert variables.items() >= {"ZOO_CFG_jute_maxbuffer": "4194304", "ZOO_CFG_EXTRA": "a_b=true", "ZOO_LOG_LEVEL": "warn",
+                                 "ZOO_CFG_ssl_quorum_protocol": "$$(X)", "ZOO_DATA_LOG_DIR": "/datalog"}.items()
+    version = subprocess.run([places.aviary_binary(), "--version"], text=True, capture_output=True).stdout.split()[0]
+    assert container["image"] == f"example.com/aviary:{version}"
+
+
+@pytest.mark.parametrize(("values", "reason"), [
+    ({"replicaCount": -1}, "replicaCount"), ({"persistence": {"size": "8GB"}}, "persistence/size"), ({"backup": {"keeps": "1d"}}, "keeps"),
+    ({"image": {"repository": "bitnamilegacy/zookeeper"}}, "needs Aviary's image"), ({"configuration": "a=b"}, "below `config`"),
+    ({"config": {"dataDir": "/x"}}, "own value of dataDir"), ({"tls": {"client": {"enabled": True}}}, "needs secretName"),
+    ({"auth": {"client": {"enabled": True}}}, "auth.client needs"), ({"minServerId": 0}, "must be 1"), ({"backup": None}, "--reuse-values"),
+])
+def test_wrong_values_are_refused_with_a_reason(values: dict, reason: str) -> None:
+    ran = helm("template", "zk", CHART, values=values)
+    assert ran.returncode != 0 and reason in ran.stderr.replace("persistence.size", "persistence/size")
+
+
+def test_alerts_are_those_of_compose_for_this_release(tmp_path: pathlib.Path) -> None:
+    assert (CHART / "files" / "alerts.yml").read_text() == (places.ROOT / "compose" / "monitoring" / "alerts.yml").read_text()
+    [rule] = [each for each in template(EVERYTHING) if each["kind"] == "PrometheusRule"]
+    assert all('job="zk-zookeeper-metrics", namespace="default"' in each["expr"] for each in rule["spec"]["groups"][0]["rules"])
+    (tmp_path / "rules.yml").write_text(yaml.safe_dump(rule["spec"]))
+    subprocess.run(["promtool", "check", "rules", tmp_path / "rules.yml"], check=True)
+
+
+def test_chart_works_as_a_sub_chart(tmp_path: pathlib.Path) -> None:
+    shutil.copytree(CHART, tmp_path / "charts" / "aviary")
+    dependency = {"name": "aviary", "alias": "zookeeper", "version": "*", "condition": "zookeeper.enabled"}
+    (tmp_path / "Chart.yaml").write_text(yaml.safe_dump({"apiVersion": "v2", "name": "solr", "version": "1.0.0", "dependencies": [dependency]}))
+    assert template({"zookeeper": {"enabled": True, "replicaCount": 3}}, tmp_path) == template({"replicaCount": 3})
