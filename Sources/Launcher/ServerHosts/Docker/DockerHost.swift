@@ -48,10 +48,10 @@ final class DockerHost: ServerHost {
 
     func pid(of folder: ServerFolder) -> Int32? {
         seen.withLock { inventory in
-            let now = MonotonicClock.seconds()
-            if now - inventory.time > 0.15 {
+            if MonotonicClock.seconds() - inventory.time > 0.15 {
                 inventory = DockerHost.look(folder.ensemblePath)
-                inventory.time = now
+                // A busy engine needs longer than that time for one answer.
+                inventory.time = MonotonicClock.seconds()
             }
             return inventory.pids[folder.path]
         }
