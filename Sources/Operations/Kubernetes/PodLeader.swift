@@ -51,7 +51,7 @@ final class PodLeader {
         }
     }
 
-    /// Ends a change and its session. A later pass, of any pod, goes on with it.
+    /// Ends a change and its session; a later pass, of any pod, goes on with it.
     func rest() async {
         guard change != nil else { return }
         change = nil

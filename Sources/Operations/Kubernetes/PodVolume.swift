@@ -22,7 +22,7 @@ struct PodVolume {
             ? [directories.data] : [directories.dataLog, directories.data]
     }
 
-    /// Returns the names in a folder. An error must not pass for an empty volume.
+    /// Returns the names in a folder; an error must not pass for an empty volume.
     private func names(in folder: String) throws(StorageError) -> [String] {
         try fileSystem.exists(folder) ? fileSystem.list(folder) : []
     }

@@ -12,11 +12,11 @@ struct ClusterRecord: Equatable, Sendable {
         case data(last: Zxid)
     }
 
-    /// The members, without a version. A removed one stays here until its pod may end.
+    /// The members, without a version; a removed one stays here until its pod may end.
     var members: Membership?
     /// The value of `aviary.ensemble`; nil if the ensemble has begun without one.
     var identity: String?
-    /// The tokens of the volumes that may begin the history. The first leader clears them.
+    /// The tokens of the volumes that may begin the history; the first leader clears them.
     var founders: [String] = []
     /// Whether all pods run the manager; until then, some can be Apache ZooKeeper's or older ones.
     var isManaged = false
