@@ -13,6 +13,8 @@ struct OwnServer {
 
     /// Returns nil outside such a container, and if the user has an ensemble of the launcher there.
     init?(_ options: EnsembleOptions) {
+        // In a container of another image, a server can be anyone's.
+        guard Files.resolved("/docker-entrypoint.sh") == "/usr/local/bin/aviary" else { return nil }
         guard options.name == nil, let running = Container.running, options.place.home.names.isEmpty
         else { return nil }
         (configuration, client) = (running.configuration, running.plan.client)
