@@ -122,11 +122,15 @@ final class PodLeader {
             return false
         }
         change = nil
-        if await session.handOver(to: id, members: nil, version: -1) == .noAuth {
-            events.state(.warning, "Leaving", "\(pod.name) has no right to hand over")
-        } else {
-            events.step(
-                "HandOver", "\(pod.name) ends, and hands the leadership to \(pod.name(of: id))")
+        let heir = pod.name(of: id)
+        switch await session.handOver(to: id, members: nil, version: -1) {
+        case nil: events.step("HandOver", "\(pod.name) ends, and hands the leadership to \(heir)")
+        // The change of the leader can close the connection before the answer comes.
+        case .connectionLoss?:
+            events.step("HandOver", "\(pod.name) ends, and has asked \(heir) to lead")
+        case let code?:
+            events.state(
+                .warning, "HandOver", "\(pod.name) could not hand over to \(heir): \(code)")
         }
         await session.close()
         return true

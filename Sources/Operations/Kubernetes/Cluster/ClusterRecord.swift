@@ -46,7 +46,9 @@ extension ClusterRecord {
         isRecovered = data?["recovered"]?.string == "true"
         for field in data?.fields ?? [] where field.name.hasPrefix(ClusterRecord.reportPrefix) {
             let words = (field.value.string ?? "").split(separator: " ")
-            guard let id = Int64(field.name.dropFirst(ClusterRecord.reportPrefix.count)),
+            guard
+                let id = UInt16(field.name.dropFirst(ClusterRecord.reportPrefix.count)).map(
+                    Int64.init),
                 words.count == 2
             else { continue }
             if words[0] == "empty" {

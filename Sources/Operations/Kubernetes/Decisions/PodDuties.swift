@@ -13,7 +13,7 @@ struct PodDuties {
     /// Whether the ensemble has agreed that this server is a member.
     private var isMember: Bool { members.version > 0 && members.member(pod.id) != nil }
 
-    /// Whether Kubernetes ends a pod for good; zero replicas only stop the ensemble.
+    /// Whether the user has scaled this pod away; zero replicas only stop the ensemble.
     private func isSurplus(_ id: ServerID) -> Bool {
         cluster.set.map { $0.replicas > 0 && id.rawValue > $0.replicas } ?? false
     }
