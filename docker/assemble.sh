@@ -1,8 +1,11 @@
 #!/bin/sh
 # Puts the root of the image together: assemble.sh AVIARY_BINARY DIRECTORY
-# It holds the program, the few libraries that it is linked with, and two shells, busybox and a few commands for the
-# health checks and start scripts of existing compose files.
+# It holds the program, the few libraries that it is linked with, a bundle of CAs, and two shells, busybox and a few commands
+# for the health checks and start scripts of existing compose files. Run it as root, or in fakeroot.
 set -eu
+umask 022
+# The order of files in the bundle of CAs is the same for all users, and ldconfig is in their path.
+export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 if [ $# != 2 ]; then
     echo "usage: assemble.sh AVIARY_BINARY DIRECTORY" >&2
     exit 1
@@ -18,6 +21,7 @@ strip binutils
 dash dash
 bash bash
 busybox busybox-static
+update-ca-certificates ca-certificates
 END
 )
 if [ -n "$missing" ]; then
@@ -25,7 +29,7 @@ if [ -n "$missing" ]; then
     exit 1
 fi
 if [ ! -f "$binary" ]; then
-    echo "assemble.sh: there is no file $binary. Make it: swift build -c release --static-swift-stdlib --product aviary" >&2
+    echo "assemble.sh: there is no file $binary. Make it: make build" >&2
     exit 1
 fi
 
@@ -47,7 +51,8 @@ ln -s ../bin "$root/usr/bin"
 
 # Each library at the path by which the loader is known to find it, the loader at its own.
 for program in "$binary" "$root/bin/sh" "$root/bin/bash" "$root/bin/busybox"; do
-    ldd "$program" 2>/dev/null || true
+    # Otherwise ldd would list the library of fakeroot.
+    LD_PRELOAD='' ldd "$program" 2>/dev/null || true
 done | sed -n 's/.*=> \(\/[^ ]*\).*/\1/p; s/^[[:space:]]*\(\/[^ ]*\) (.*/\1/p' | sort -u | while read -r library; do
     mkdir -p "$root$(dirname "$library")"
     cp -L "$library" "$root$library"
@@ -61,6 +66,18 @@ for terminal in l/linux s/screen s/screen-256color t/tmux t/tmux-256color v/vt10
     mkdir -p "$root/lib/terminfo/${terminal%/*}"
     cp -L "/lib/terminfo/$terminal" "$root/lib/terminfo/$terminal"
 done
+
+# swift-nio-ssl looks here first. The bundle of this machine is not copied, because it may have private CAs.
+mkdir -p "$root/etc/ssl/certs"
+awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
+
+# The licences of Debian's parts, and those of the program if it comes from the tarball.
+mkdir -p "$root/usr/share/doc"
+for package in bash busybox-static ca-certificates dash libc6 libgcc-s1 libtinfo6; do
+    [ ! -f "/usr/share/doc/$package/copyright" ] || install -D -m 644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
+done
+documents=$(dirname "$binary")/../share/doc/aviary
+[ ! -d "$documents" ] || cp -R "$documents" "$root/usr/share/doc/"
 
 # The program acts as each of ZooKeeper's scripts that it is started as, and as the nc and curl that health checks want.
 for name in zkServer.sh zkCli.sh zkCleanup.sh docker-entrypoint.sh nc curl; do ln -s aviary "$root/usr/local/bin/$name"; done
@@ -90,6 +107,7 @@ script() {
 }
 script /opt/bitnami/scripts/zookeeper/entrypoint.sh 'docker-entrypoint.sh "$@"'
 script /opt/bitnami/scripts/zookeeper/run.sh 'zkServer.sh start-foreground'
+# shellcheck disable=SC2016 # The script expands the variable.
 script /opt/bitnami/scripts/zookeeper/healthcheck.sh 'aviary health --live --timeout "${ZOO_HC_TIMEOUT:-5}000"'
 script /etc/confluent/docker/run 'zkServer.sh start-foreground'
 ln -s opt/bitnami/scripts/zookeeper/entrypoint.sh "$root/entrypoint.sh"

@@ -3,7 +3,7 @@
 
 'make package' calls it. The tarball holds the program, its manual page, completions for three shells, and the list and licences of
 all that is linked in. Unpack it anywhere, or over /usr/local. The Debian package has the same, and a service that takes the place of
-the one in Debian's package zookeeperd.
+the one in Debian's package zookeeperd. A Mac makes only the tarball.
 """
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ import time
 import sbom
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+MACOS = sys.platform == "darwin"
 # The C library of Red Hat Enterprise Linux 9. Ubuntu 22.04, Debian 12 and all later releases have a newer one.
 GLIBC = (2, 34)
 # Every Linux with glibc has these. Glibc itself loads libgcc_s when a thread ends, so a copy in the program would not replace it.
@@ -49,11 +50,15 @@ def output(*words: str | pathlib.Path) -> str:
 
 
 def check(binary: pathlib.Path) -> None:
-    """Refuses a program that needs more than the C library of GLIBC."""
-    needed = re.findall(r"NEEDED +(\S+)", output("objdump", "-p", binary))
-    others = [each for each in needed if not LIBRARIES.fullmatch(each)]
+    """Refuses a program that needs more than the C library of GLIBC, or than macOS itself."""
+    if MACOS:
+        others = re.findall(r"^\t(?!/usr/lib/|/System/)(\S+)", output("otool", "-L", binary), re.MULTILINE)
+    else:
+        others = [each for each in re.findall(r"NEEDED +(\S+)", output("objdump", "-p", binary)) if not LIBRARIES.fullmatch(each)]
     if others:
         raise Unfit(f"{binary} needs {', '.join(others)}, which some machines lack. 'make package' links them in")
+    if MACOS:
+        return
     versions = {tuple(map(int, each.split("."))) for each in re.findall(r"GLIBC_([\d.]+)", output("objdump", "-T", binary))}
     newest = max(versions)
     if newest > GLIBC:
@@ -72,20 +77,42 @@ def moment() -> int:
     return int(found.stdout) if found.returncode == 0 else 315532800
 
 
+def identity(binary: pathlib.Path) -> tuple[str, str]:
+    """The version and the commit that the program reports."""
+    told = subprocess.run([binary.absolute(), "--version"], check=True, text=True, capture_output=True)
+    return told.stdout.strip(), told.stderr.split()[-1]
+
+
+def tags() -> list[str]:
+    """The tags of this commit. Sources without git have none."""
+    return subprocess.run(["git", "tag", "--points-at", "HEAD"], cwd=ROOT, text=True, capture_output=True).stdout.split()
+
+
 def gcc() -> str:
     """The version of GCC whose libraries are linked in."""
     return pathlib.Path(output("clang", "-print-file-name=libgcc.a").strip()).parent.name
+
+
+def libraries() -> list[sbom.Part]:
+    """The libraries of this system that are linked in. Those of Swift, C++ and zlib are part of macOS."""
+    if not MACOS:
+        return sbom.libraries(gcc())
+    version = output("pkg-config", "--modversion", "yaml-0.1").strip()
+    return [sbom.Part("libyaml", version, "https://github.com/yaml/libyaml", "MIT", f"pkg:github/yaml/libyaml@{version}")]
 
 
 def licences(folder: pathlib.Path) -> None:
     """Copies the licence of Aviary, and of each part that is linked in."""
     folder.mkdir(parents=True)
     shutil.copy(ROOT / "LICENSE", folder / "aviary")
-    compiler = pathlib.Path(shutil.which("swiftc") or "swiftc").resolve()
-    shutil.copy(compiler.parents[1] / "share/swift/LICENSE.txt", folder / "swift")
-    shutil.copy("/usr/share/doc/libyaml-dev/copyright", folder / "libyaml")
-    shutil.copy("/usr/share/doc/zlib1g-dev/copyright", folder / "zlib")
-    shutil.copy(f"/usr/share/doc/libgcc-{gcc()}-dev/copyright", folder / "gcc")
+    if MACOS:
+        shutil.copy(pathlib.Path(output("brew", "--prefix", "libyaml").strip(), "License"), folder / "libyaml")
+    else:
+        compiler = pathlib.Path(shutil.which("swiftc") or "swiftc").resolve()
+        shutil.copy(compiler.parents[1] / "share/swift/LICENSE.txt", folder / "swift")
+        shutil.copy("/usr/share/doc/libyaml-dev/copyright", folder / "libyaml")
+        shutil.copy("/usr/share/doc/zlib1g-dev/copyright", folder / "zlib")
+        shutil.copy(f"/usr/share/doc/libgcc-{gcc()}-dev/copyright", folder / "gcc")
     for package in sorted((ROOT / ".build/checkouts").iterdir()):
         texts = [*package.glob("LICENSE*"), *package.glob("NOTICE*"), *package.glob("Sources/**/LICENSE*")]
         if not texts:
@@ -99,7 +126,10 @@ def lay_out(binary: pathlib.Path, root: pathlib.Path, parts: str) -> None:
     program = root / "bin/aviary"
     # Nothing reads these hashes, and each compilation of the same sources makes others.
     hashes = ("--remove-section=.note.gnu.build-id", "--remove-section=.swift_modhash")
-    subprocess.run(["strip", *hashes, "-o", program, binary], check=True)
+    subprocess.run(["strip", *(("-S", "-x") if MACOS else hashes), "-o", program, binary], check=True)
+    if MACOS:
+        # macOS kills a program whose signature does not match its bytes.
+        subprocess.run(["codesign", "--force", "--sign", "-", program], check=True)
     # Put Package.resolved next to Package.swift to build with the same versions again.
     texts = {"share/doc/aviary/sbom.spdx.json": parts, "share/doc/aviary/Package.resolved": (ROOT / "Package.resolved").read_text()}
     texts |= {"share/man/man1/aviary.1": output(program, "man")}
@@ -112,10 +142,9 @@ def lay_out(binary: pathlib.Path, root: pathlib.Path, parts: str) -> None:
         each.chmod(0o755 if each.is_dir() or each == program else 0o644)
 
 
-def debian_version(version: str, commit: str, epoch: int) -> str:
-    """A later commit has a higher version than the release before it, so that apt installs it over that."""
-    tags = subprocess.run(["git", "tag", "--points-at", "HEAD"], cwd=ROOT, text=True, capture_output=True).stdout.split()
-    if commit == "unknown" or f"v{version}" in tags:
+def exact_version(version: str, commit: str, epoch: int) -> str:
+    """A later commit has a higher version than the release before it, so that apt, dnf and pip install it over that."""
+    if commit == "unknown" or f"v{version}" in tags():
         return version
     return version + time.strftime("+git%Y%m%d%H%M%S.", time.gmtime(epoch)) + commit[:7]
 
@@ -179,13 +208,15 @@ def main() -> None:
     shutil.rmtree(directory, ignore_errors=True)
     try:
         check(binary)
-        told = subprocess.run([binary, "--version"], check=True, text=True, capture_output=True)
-        version, commit = told.stdout.strip(), told.stderr.split()[-1]
+        if not (ROOT / "Package.resolved").exists() or not (ROOT / ".build/checkouts").exists():
+            raise Unfit("the licences of the dependencies are not here. Type: swift package resolve")
+        version, commit = identity(binary)
         epoch = moment()
-        folder = directory / f"aviary-{version}-linux-{platform.machine()}"
-        lay_out(binary, folder, sbom.document(ROOT, version, commit, epoch, gcc()))
+        folder = directory / f"aviary-{version}-{'macos' if MACOS else 'linux'}-{platform.machine()}"
+        lay_out(binary, folder, sbom.document(ROOT, version, commit, epoch, libraries()))
         print(pack(folder, epoch))
-        print(pack_debian(folder, debian_version(version, commit, epoch), epoch))
+        if not MACOS:
+            print(pack_debian(folder, exact_version(version, commit, epoch), epoch))
     except Unfit as error:
         sys.exit(f"package.py: {error}")
 

@@ -77,10 +77,10 @@ def entry(part: Part) -> dict[str, object]:
     }
 
 
-def document(root: pathlib.Path, version: str, commit: str, epoch: int, runtime: str) -> str:
+def document(root: pathlib.Path, version: str, commit: str, epoch: int, system: list[Part]) -> str:
     aviary = entry(Part("aviary", version, "NOASSERTION", "Apache-2.0", f"pkg:generic/aviary@{version}"))
     aviary["sourceInfo"] = f"commit {commit}"
-    parts = [entry(each) for each in [*packages(root), *copies(root / ".build/checkouts"), *libraries(runtime)]]
+    parts = [entry(each) for each in [*packages(root), *copies(root / ".build/checkouts"), *system]]
     relations = [("SPDXRef-DOCUMENT", "DESCRIBES", aviary["SPDXID"])]
     relations += [(str(aviary["SPDXID"]), "STATIC_LINK", each["SPDXID"]) for each in parts]
     return json.dumps({

@@ -6,6 +6,16 @@ if [ $# != 1 ]; then
     echo "usage: static.sh DIRECTORY" >&2
     exit 1
 fi
+# macOS has all libraries but libyaml.
+if [ "$(uname)" = Darwin ]; then
+    mkdir -p "$1"
+    cd "$1"
+    prefix=$(brew --prefix libyaml)
+    cp -f "$prefix/lib/libyaml.a" .
+    printf '%s\n' "Name: yaml" "Description: libyaml as an archive" "Version: 0" "Cflags: -I$prefix/include" \
+        "Libs: -L$PWD -lyaml" >yaml-0.1.pc
+    exit
+fi
 # With glibc 2.38 or later, the program would need __isoc23_strtoull and another fmod, which older systems lack.
 system=$(getconf GNU_LIBC_VERSION 2>/dev/null || uname)
 case $system in
