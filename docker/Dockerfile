@@ -2,12 +2,16 @@
 #   docker build -f docker/Dockerfile -t aviary .
 # The folder .git is not sent to the engine: --build-arg AVIARY_COMMIT=$(git rev-parse HEAD) lets 'aviary --version' tell the commit,
 # and AVIARY_TAG its tag.
-# BUILT names what holds the finished root under /image: the stage below, or an image of your own.
+# With --build-arg BUILT=binary nothing is compiled: the image gets the file `aviary` of the checkout, or the one that BINARY names.
+# BUILT names what holds the finished root under /image: one of the two stages below, or an image of your own.
+# The file needs BuildKit. Before Docker 23, set DOCKER_BUILDKIT=1.
 ARG BUILT=build
+ARG DEBIAN=debian:bookworm-slim
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libyaml-dev zlib1g-dev pkg-config make python3 binutils dash busybox-static bash \
+        ca-certificates \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
@@ -15,10 +19,23 @@ ARG AVIARY_COMMIT=unknown
 ARG AVIARY_TAG
 # The time of the files in the packages.
 ARG SOURCE_DATE_EPOCH
-RUN make package && docker/assemble.sh .build/package/aviary-*/bin/aviary /image
+# The engine keeps .build between builds, so it compiles the dependencies once. The image does not get that folder.
+RUN --mount=type=cache,id=aviary-build,target=/source/.build,sharing=locked \
+    make package && cp -a .build/package /package && docker/assemble.sh /package/aviary-*/bin/aviary /image
+
+FROM ${DEBIAN} AS binary
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends binutils busybox-static ca-certificates \
+    && rm -rf /var/lib/apt/lists/*
+COPY docker /docker
+ARG BINARY=aviary
+COPY ${BINARY} /aviary
+# A program that needs other libraries than those of glibc fails here, and not in the image.
+RUN chmod 755 /aviary && /aviary --version && /docker/assemble.sh /aviary /image
 
 FROM ${BUILT} AS built
 
+# docker/package/pack_image.py reads this stage too, for the image of 'make release'.
 FROM scratch AS runtime
 COPY --from=built /image/ /
 # Some engines leave no other mark by which the program knows that it is in a container.
