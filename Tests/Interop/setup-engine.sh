@@ -8,6 +8,7 @@ command -v docker >/dev/null && command -v dockerd >/dev/null || missing+=(docke
 command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || missing+=(docker-compose)
 command -v busybox >/dev/null || missing+=(busybox-static)
 command -v strip >/dev/null || missing+=(binutils)
+[ -e /usr/sbin/update-ca-certificates ] || missing+=(ca-certificates)
 [ ${#missing[@]} = 0 ] && exit
 [ "$(id -u)" = 0 ] || { echo "not root, and ${missing[*]} missing" >&2; exit 1; }
 command -v apt-get >/dev/null || { echo "no apt-get, and ${missing[*]} missing" >&2; exit 1; }

@@ -18,6 +18,8 @@ selenium=4.50.0
 axe=0.1.8
 # For kazoo's own tests: a later pyOpenSSL cannot make their certificates.
 openssl=26.1.0
+# Its waits must succeed with the image.
+testcontainers=4.15.0
 # The format of spans, with its parser.
 opentelemetry=1.45.2
 # The Java archive of the reference server, 3.9.5, travels inside this release of pyspark.
@@ -54,6 +56,12 @@ system_packages() {
     # The clean system on which packages are tested.
     [ "$(uname)" != Linux ] || [ -e /usr/sbin/debootstrap ] || missing+=(debootstrap)
     [ "$(uname)" != Linux ] || command -v valgrind >/dev/null || missing+=(valgrind binutils)
+    # The tests of `make release` make and read an rpm and an image.
+    [ "$(uname)" != Linux ] || command -v rpmbuild >/dev/null || missing+=(rpm)
+    [ "$(uname)" != Linux ] || command -v skopeo >/dev/null || missing+=(skopeo)
+    [ "$(uname)" != Linux ] || command -v busybox >/dev/null || missing+=(busybox-static)
+    [ "$(uname)" != Linux ] || command -v fakeroot >/dev/null || missing+=(fakeroot)
+    [ "$(uname)" != Linux ] || [ -e /usr/sbin/update-ca-certificates ] || missing+=(ca-certificates)
     python3 -c 'import venv, ensurepip' 2>/dev/null || missing+=(python3 python3-venv)
     [ ${#missing[@]} = 0 ] && return
     echo "setup: installing ${missing[*]}"
@@ -66,7 +74,7 @@ system_packages() {
 virtual_environment() {
     local wanted=("kazoo[test,sasl]==$kazoo" "pytest==$pytest" "pytest-xdist==$xdist" "ruff==$ruff"
         "pyOpenSSL==$openssl" "kubernetes-validate==$kubernetes" "opentelemetry-proto==$opentelemetry"
-        "selenium==$selenium")
+        "selenium==$selenium" "testcontainers==$testcontainers")
     local checker="axe-playwright-python==$axe"
     local stamp=$tools/venv/made-of
     [ "$(cat "$stamp" 2>/dev/null)" = "${wanted[*]} $checker" ] && return

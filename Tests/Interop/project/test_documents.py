@@ -115,6 +115,11 @@ class GreetingTest {
         for (String server : SERVERS.connectString().split(",")) {
             new Socket(server.split(":")[0], Integer.parseInt(server.split(":")[1])).close();
         }
+        int port = Integer.parseInt(SERVERS.connectString().split(",")[1].split(":")[1]);
+        SERVERS.kill(2);
+        org.junit.jupiter.api.Assertions.assertThrows(java.io.IOException.class, () -> new Socket("localhost", port));
+        SERVERS.start(2);
+        new Socket("localhost", port).close();
     }
 }
 """

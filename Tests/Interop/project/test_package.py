@@ -11,32 +11,10 @@ import subprocess
 import pytest
 
 from harness import booted, cleanroom, places
+from harness.releases import ONLY_GLIBC, THREE_SERVERS
 
 pytestmark = pytest.mark.ours
 PACKAGER = places.ROOT / "docker/package/package.py"
-THREE_SERVERS = """
-cd
-aviary up --detach
-aviary status
-aviary cli create /greeting hello
-aviary cli -server localhost:2183 get /greeting
-aviary scale 5
-aviary down
-"""
-# From here on, `aviary` runs in a root that has the tarball, the C library in /glibc, and not even a shell.
-ONLY_GLIBC = """
-mkdir /bare
-cd /bare
-mkdir dev etc proc root tmp usr
-cp -rL /glibc lib64
-ln -s lib64 lib
-cp /etc/hosts etc
-mount --rbind /dev dev
-mount -t proc proc proc
-tar -xzf /artefacts/aviary-*.tar.gz -C usr --strip-components=1
-chroot . /lib64/libc.so.6
-aviary() { chroot /bare /usr/bin/aviary "$@"; }
-"""
 INSTALL_OURS = "dpkg -i /artefacts/aviary_*.deb"
 # The machine has Java, but not as a package.
 INSTALL_APACHE = "dpkg --force-depends -i /artefacts/zookeeper_*.deb /artefacts/zookeeperd_*.deb"
@@ -206,7 +184,8 @@ def test_the_tarball_starts_three_servers_on_a_clean_system(artefacts, base):
 def test_the_tarball_needs_nothing_but_the_oldest_c_library(artefacts):
     if not shutil.which("micromamba"):
         pytest.skip("there is no micromamba, which downloads that library")
-    shown = cleanroom.run(ONLY_GLIBC + THREE_SERVERS, artefacts, folders={"/glibc": cleanroom.oldest_library()})
+    shown = cleanroom.run(ONLY_GLIBC % "tar -xzf /artefacts/aviary-*.tar.gz -C usr --strip-components=1" + THREE_SERVERS, artefacts,
+                          folders={"/glibc": cleanroom.oldest_library()})
     assert "release version 2.34" in shown and "3 serving" in shown and "hello" in shown.splitlines()
 
 
