@@ -3,6 +3,7 @@ import json
 import os
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -72,12 +73,18 @@ def test_links_in_the_documentation_of_the_library_have_targets(build, tmp_path,
     assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done.stdout + done.stderr
 
 
-def commit(repository):
-    """Commits the files of this checkout to a repository of its own, also those that have no commit here."""
+def tag(repository):
+    """Commits the files of this checkout to a repository of its own, also those that have no commit here, and tags them as a release.
+    Each run has a higher version, because SwiftPM refuses a tag that has moved. Returns the program's version and the tag's."""
     subprocess.run(["git", "init", "-q", "--bare", "-b", "main", repository], check=True)
     git = ["git", "--git-dir", repository, "--work-tree", ".", "-c", "user.name=test", "-c", "user.email=test@localhost"]
     for words in (["add", "-A"], ["commit", "-q", "--allow-empty", "-m", "all"]):
         subprocess.run([*git, *words], cwd=places.ROOT, check=True)
+    version = subprocess.check_output([places.aviary_binary(), "--version"], text=True, stderr=subprocess.DEVNULL).strip()
+    minor, _, patch = version.rpartition(".")
+    later = f"{minor}.{int(patch) + int(time.time())}"
+    subprocess.run([*git, "tag", f"v{later}"], cwd=places.ROOT, check=True)
+    return version, later
 
 
 @pytest.mark.ours
@@ -90,10 +97,10 @@ def test_an_application_outside_the_checkout_builds_and_runs(make_server):
     shutil.copytree(APPLICATION, application, dirs_exist_ok=True)
     for each in EXAMPLES:
         shutil.copy(each, application / "Sources/Application")
-    # A package from a Git repository has stricter rules than one in a folder.
-    commit(repository)
+    # A version from a Git repository has stricter rules than a branch or a folder: it may have no unsafe flags.
+    version, tagged = tag(repository)
     text = (application / "Package.swift").read_text()
-    local, remote = '.package(path: "../aviary")', f'.package(url: "file://{repository}", branch: "main")'
+    local, remote = '.package(path: "../aviary")', f'.package(url: "file://{repository}", from: "{version}")'
     assert local in text
     # The examples need the recipes too.
     text = text.replace('"aviary")]', '"aviary"), .product(name: "AviaryRecipes", package: "aviary")]').replace(local, remote)
@@ -103,6 +110,8 @@ def test_an_application_outside_the_checkout_builds_and_runs(make_server):
     for words in (["package", "update", "aviary"], ["build", "-Xcc", "-g0", "-Xswiftc", "-gnone"]):
         done = subprocess.run(["nice", "swift", *words], cwd=application, env=environment, text=True, capture_output=True)
         assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]
+    pins = {each["identity"]: each["state"] for each in json.loads((application / "Package.resolved").read_text())["pins"]}
+    assert pins["aviary"].get("version") == tagged
     server = make_server().start().wait_serving()
     done = subprocess.run([application / ".build/debug/Application", f"127.0.0.1:{server.client_port}"], text=True, capture_output=True)
     assert (done.returncode, done.stdout) == (0, "hello\n"), done.stderr
