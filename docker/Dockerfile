@@ -6,6 +6,7 @@
 # BUILT names what holds the finished root under /image: one of the two stages below, or an image of your own.
 # The file needs BuildKit. Before Docker 23, set DOCKER_BUILDKIT=1.
 ARG BUILT=build
+# The base of the stage `binary`. The image gets its C library and its shells.
 ARG DEBIAN=debian:bookworm-slim
 
 FROM swift:6.3-bookworm AS build
