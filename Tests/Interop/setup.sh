@@ -119,14 +119,15 @@ class_archive() {
     [ -e "$tools/zookeeper-3.9.5.jsa" ] || (cd Tests/Interop && "$tools/venv/bin/python" -m harness.class_archive)
 }
 
-# Debian has no Helm. Without it and without micromamba, the tests of the chart say that they are skipped.
-helm_program() {
-    [ -x "$tools/helm/bin/helm" ] || ! command -v micromamba >/dev/null ||
-        micromamba create -y -q -p "$tools/helm" -c conda-forge kubernetes-helm >/dev/null
+# conda_program NAME PACKAGE: a program that Debian lacks. Without it and without micromamba, its tests say that they are skipped.
+conda_program() {
+    [ -x "$tools/$1/bin/$1" ] || ! command -v micromamba >/dev/null ||
+        micromamba create -y -q -p "$tools/$1" -c conda-forge "$2" >/dev/null
 }
 
 system_packages
-helm_program
+conda_program helm kubernetes-helm
+conda_program actionlint actionlint
 virtual_environment
 reference_server
 c_client
