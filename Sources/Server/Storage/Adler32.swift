@@ -22,7 +22,13 @@ package struct Adler32: Sendable {
     package var long: Int64 { Int64(value) }
 
     /// Adds the next bytes.
-    package mutating func update(_ bytes: RawSpan) {
+    package mutating func update(_ bytes: RawSpan) { add(bytes, isPortable: false) }
+
+    /// Adds the next bytes as processors other than x86 do, so that tests on x86 run that code too.
+    package mutating func updatePortably(_ bytes: RawSpan) { add(bytes, isPortable: true) }
+
+    @inline(__always)
+    private mutating func add(_ bytes: RawSpan, isPortable: Bool) {
         var low = self.low
         var high = self.high
         unsafe bytes.withUnsafeBytes { buffer in
@@ -33,7 +39,8 @@ package struct Adler32: Sendable {
                 // overflow.
                 let groups = (end &- start) / 16
                 let sums = unsafe Self.sums(
-                    UnsafeRawBufferPointer(rebasing: buffer[start...]), groups)
+                    UnsafeRawBufferPointer(rebasing: buffer[start...]), groups,
+                    isPortable: isPortable)
                 start &+= 16 &* groups
                 high &+= 16 &* (UInt32(truncatingIfNeeded: groups) &* low &+ sums.before)
                 high &+= sums.weighted
@@ -60,33 +67,37 @@ package struct Adler32: Sendable {
 }
 
 extension Adler32 {
-    #if arch(x86_64)
-        @unsafe
-        private static func sums(_ bytes: UnsafeRawBufferPointer, _ groups: Int) -> adler32_sums {
-            // The caller has checked that there are so many groups.
-            unsafe adler32_sums(bytes.baseAddress, groups)
-        }
-    #else
-        /// How often each of sixteen bytes counts in the second sum.
-        private static let weights = SIMD16<UInt32>(
-            16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1)
-
-        @unsafe
-        private static func sums(
-            _ bytes: UnsafeRawBufferPointer, _ groups: Int
-        ) -> (bytes: UInt32, before: UInt32, weighted: UInt32) {
-            // The sums of every sixteenth byte, and the totals of these sums before each group.
-            var lanes = SIMD16<UInt32>()
-            var before = SIMD16<UInt32>()
-            for group in 0..<groups {
-                before &+= lanes
-                lanes &+= SIMD16(
-                    truncatingIfNeeded: unsafe bytes.loadUnaligned(
-                        fromByteOffset: 16 &* group, as: SIMD16<UInt8>.self))
+    @unsafe @inline(__always)
+    private static func sums(
+        _ bytes: UnsafeRawBufferPointer, _ groups: Int, isPortable: Bool
+    ) -> Sums {
+        #if arch(x86_64)
+            if !isPortable {
+                // The caller has checked that there are so many groups.
+                let sums = unsafe adler32_sums(bytes.baseAddress, groups)
+                return (sums.bytes, sums.before, sums.weighted)
             }
-            return (
-                lanes.wrappedSum(), before.wrappedSum(), (lanes &* weights).wrappedSum()
-            )
+        #endif
+        return unsafe portableSums(bytes, groups)
+    }
+
+    private typealias Sums = (bytes: UInt32, before: UInt32, weighted: UInt32)
+
+    /// How often each of sixteen bytes counts in the second sum.
+    private static let weights = SIMD16<UInt32>(
+        16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1)
+
+    @unsafe
+    private static func portableSums(_ bytes: UnsafeRawBufferPointer, _ groups: Int) -> Sums {
+        // The sums of every sixteenth byte, and the totals of these sums before each group.
+        var lanes = SIMD16<UInt32>()
+        var before = SIMD16<UInt32>()
+        for group in 0..<groups {
+            before &+= lanes
+            lanes &+= SIMD16(
+                truncatingIfNeeded: unsafe bytes.loadUnaligned(
+                    fromByteOffset: 16 &* group, as: SIMD16<UInt8>.self))
         }
-    #endif
+        return (lanes.wrappedSum(), before.wrappedSum(), (lanes &* weights).wrappedSum())
+    }
 }

@@ -26,8 +26,15 @@ struct Checksum {
 
     /// Adds `bytes`.
     mutating func update(_ bytes: RawSpan) {
+        let folded = bytes.byteCount >= Checksum.laneLength ? fold(bytes) : 0
+        updateByTables(bytes, from: folded)
+    }
+
+    /// Adds the bytes from `start` on, without special instructions.
+    @inline(__always)
+    mutating func updateByTables(_ bytes: RawSpan, from start: Int) {
         let count = bytes.byteCount
-        var offset = count >= Checksum.laneLength ? fold(bytes) : 0
+        var offset = start
         while count &- offset >= 4 &* Checksum.laneLength {
             updateLanes(bytes, from: offset)
             offset &+= 4 &* Checksum.laneLength

@@ -22,6 +22,16 @@ struct Adler32Tests {
         #expect(sum.value == checksum(bytes))
     }
 
+    @Test(arguments: [0, 15, 16, 17, 5551, 5552, 5553, 100_001])
+    func `processors other than x86 get the same checksum`(count: Int) {
+        let mixed = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 167 &+ $0 / 251) }
+        for bytes in [mixed, [UInt8](repeating: 0xff, count: count)] {
+            var portable = Adler32()
+            portable.updatePortably(bytes.rawSpan)
+            #expect(portable.value == checksum(bytes))
+        }
+    }
+
     @Test func `sixteen bytes at a time give the same result as single bytes`() {
         for count in [0, 1, 15, 16, 17, 31, 100, 5551, 5552, 5553, 5567, 5568, 12_345] {
             let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 167 &+ $0 / 251) }

@@ -45,6 +45,16 @@ func `long data has the checksum of its bytes, however it is cut`(count: Int) {
     }
 }
 
+@Test(arguments: [0, 7, 256, 1023, 1024, 1025, 2055, 70_001])
+func `processors without the instruction for folding get the same checksum`(count: Int) {
+    let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 7919 >> 3) }
+    var (fast, portable) = (Checksum(), Checksum())
+    fast.update(bytes.rawSpan)
+    portable.updateByTables(bytes.rawSpan, from: 0)
+    #expect(portable.value == fast.value)
+    #expect(portable.value == plainChecksum(bytes))
+}
+
 @Test func `the leader predicts the digest from the stored checksums`() throws {
     let tree = DataTree(seed: 1)
     tree.apply(transaction(1, create("/a", data: [1, 2, 3])))
