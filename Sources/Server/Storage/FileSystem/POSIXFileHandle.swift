@@ -75,8 +75,7 @@ final class POSIXFileHandle: FileHandle {
     func sync() throws(StorageError) {
         if PassingFiles.areUsed { return }
         #if canImport(Darwin)
-            // On Darwin, a plain fsync leaves the bytes in the cache of the drive.
-            let result = retryingInterrupted { fcntl(descriptor, F_FULLFSYNC) }
+            let result = syncFully(descriptor)
         #else
             let result = retryingInterrupted { fdatasync(descriptor) }
         #endif
@@ -98,4 +97,16 @@ final class POSIXFileHandle: FileHandle {
             throw StorageError(errno: errno, "cannot be truncated", path: path, offset: size)
         }
     }
+}
+
+/// Brings a file or a directory to the disk, with all its metadata; returns 0, or -1 and sets `errno`.
+func syncFully(_ descriptor: Int32) -> Int32 {
+    #if canImport(Darwin)
+        // A plain fsync leaves the bytes in the cache of the drive. It is only for file systems that
+        // lack F_FULLFSYNC: after a failed write, it could report success for bytes that are lost.
+        let result = retryingInterrupted { fcntl(descriptor, F_FULLFSYNC) }
+        guard result == -1 else { return 0 }
+        guard [ENOTSUP, ENOTTY, EINVAL].contains(errno) else { return -1 }
+    #endif
+    return retryingInterrupted { fsync(descriptor) }
 }

@@ -101,7 +101,7 @@ package final class POSIXFileSystem: FileSystem {
         }
         defer { _ = close(descriptor) }
         // Some file systems do not need to sync a directory, and return EINVAL.
-        guard retryingInterrupted({ fsync(descriptor) }) == 0 || errno == EINVAL else {
+        guard syncFully(descriptor) == 0 || errno == EINVAL else {
             throw StorageError(errno: errno, "cannot be synced", path: path)
         }
     }
