@@ -177,6 +177,16 @@ package enum Descriptor {
         }
     }
 
+    /// Returns the path of an open file; nil if the system does not tell.
+    package static func path(of descriptor: CInt) -> String? {
+        #if canImport(Darwin)
+            var buffer = [CChar](repeating: 0, count: Int(MAXPATHLEN))
+            return unsafe fcntl(descriptor, F_GETPATH, &buffer) == -1 ? nil : text(buffer)
+        #else
+            return Files.target(ofLink: "/proc/self/fd/\(descriptor)")
+        #endif
+    }
+
     package static func setBlocking(_ isBlocking: Bool, _ descriptor: CInt) {
         let flags = fcntl(descriptor, F_GETFL)
         _ = fcntl(descriptor, F_SETFL, isBlocking ? flags & ~O_NONBLOCK : flags | O_NONBLOCK)

@@ -4,6 +4,7 @@ import CReaper
 
 #if canImport(Darwin)
     import Darwin
+    import MachO
 #elseif canImport(Glibc)
     import Glibc
 #else
@@ -47,7 +48,8 @@ package enum OwnProcess {
         #if canImport(Darwin)
             var buffer = [CChar](repeating: 0, count: 4096)
             var size = UInt32(buffer.count)
-            return unsafe _NSGetExecutablePath(&buffer, &size) == 0 ? text(buffer) : nil
+            guard unsafe _NSGetExecutablePath(&buffer, &size) == 0 else { return nil }
+            return Files.resolved(text(buffer)) ?? text(buffer)
         #else
             // The kernel adds this mark if a newer build has replaced the file.
             let mark = " (deleted)"
@@ -96,7 +98,12 @@ package enum OwnProcess {
             let resource = RLIMIT_NOFILE
         #endif
         guard unsafe getrlimit(resource, &limit) == 0 else { return }
-        limit.rlim_cur = limit.rlim_max
+        #if canImport(Darwin)
+            // The hard limit is usually infinite, and setrlimit(2) of macOS refuses that.
+            limit.rlim_cur = max(limit.rlim_cur, min(rlim_t(OPEN_MAX), limit.rlim_max))
+        #else
+            limit.rlim_cur = limit.rlim_max
+        #endif
         unsafe setrlimit(resource, &limit)
     }
 
@@ -165,6 +172,15 @@ package enum OwnMachine {
         return (
             field(names.nodename), field(names.sysname), field(names.release), field(names.machine)
         )
+    }
+
+    /// Whether the system is Linux, which has /proc, systemd and containers without a virtual machine.
+    package static var isLinux: Bool {
+        #if os(Linux)
+            true
+        #else
+            false
+        #endif
     }
 
     package static var coreCount: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }

@@ -174,16 +174,4 @@ package enum Processes {
         var end = unsafe siginfo_t()
         _ = try? checked { unsafe waitid(P_PID, id_t(pid), &end, WEXITED | WNOWAIT) }
     }
-
-    #if canImport(Darwin)
-        /// Returns the children of a process, and the members of the group that it leads.
-        package static func relatives(of pid: Int32) -> [Int32] {
-            [PROC_PPID_ONLY, PROC_PGRP_ONLY].flatMap { kind in
-                var pids = [pid_t](repeating: 0, count: 1024)
-                let size = CInt(pids.count * MemoryLayout<pid_t>.size)
-                let used = unsafe proc_listpids(UInt32(kind), UInt32(pid), &pids, size)
-                return pids.prefix(max(0, Int(used)) / MemoryLayout<pid_t>.size).filter { $0 != 0 }
-            }
-        }
-    #endif
 }

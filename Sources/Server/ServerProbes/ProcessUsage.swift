@@ -1,7 +1,7 @@
 internal import Storage
 import SystemCalls
 
-/// The resources that a process has used; known only on Linux, where a file contains them.
+/// The resources that a process has used.
 package struct ProcessUsage: Equatable, Sendable {
     /// The processor time in seconds.
     package var processorSeconds: Double
@@ -25,7 +25,11 @@ package struct ProcessUsage: Equatable, Sendable {
     /// Reads the present usage of a process.
     package static func of(_ pid: Int32) -> ProcessUsage? {
         #if canImport(Darwin)
-            return nil
+            return ProcessTable.usage(of: pid).map {
+                ProcessUsage(
+                    processorSeconds: $0.processorSeconds, ageSeconds: max(0.01, $0.ageSeconds),
+                    residentBytes: $0.residentBytes, isPaused: $0.isPaused)
+            }
         #else
             guard let line = ProcessLine(of: pid), let uptime = KernelFile.text("/proc/uptime"),
                 let up = uptime.split(separator: " ").first.flatMap({ Double($0) }),

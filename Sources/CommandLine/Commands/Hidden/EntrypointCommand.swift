@@ -29,7 +29,9 @@ struct EntrypointCommand: AsyncParsableCommand {
     /// keeps its rights: the system would still list this process as one of root, and protect it as
     /// such.
     static let preparedAsRoot: Result<ContainerPlan, any Error>? = {
-        guard let ownWords, Container.dropsRights, Pod.current == nil else { return nil }
+        guard OwnMachine.isLinux, let ownWords, Container.dropsRights, Pod.current == nil else {
+            return nil
+        }
         return Result { try prepare(ownWords) }
     }()
 
@@ -51,6 +53,11 @@ struct EntrypointCommand: AsyncParsableCommand {
 
     func run() async throws {
         if words == ["--help"] || words == ["-h"] { throw CleanExit.helpRequest(self) }
+        guard OwnMachine.isLinux else {
+            throw ValidationError(
+                "the entrypoint is for containers, which run Linux. 'aviary server ZOO.CFG' runs a server here"
+            )
+        }
         var shellWords: [String]?
         do {
             if let pod = Pod.current,

@@ -97,8 +97,15 @@ final class DockerHost: ServerHost {
     }
 
     func usage(of folder: ServerFolder, _ pid: Int32) -> ProcessUsage? {
+        let isPaused = seen.withLock { $0.paused.contains(pid) }
+        guard OwnMachine.isLinux else {
+            // The engine runs in a virtual machine, so its process ids mean nothing here.
+            return isPaused
+                ? ProcessUsage(processorSeconds: 0, ageSeconds: 1, residentBytes: 0, isPaused: true)
+                : nil
+        }
         var usage = ProcessUsage.of(pid)
-        if seen.withLock({ $0.paused.contains(pid) }) { usage?.isPaused = true }
+        if isPaused { usage?.isPaused = true }
         return usage
     }
 
@@ -112,7 +119,8 @@ final class DockerHost: ServerHost {
         let isFrozen = tell("unpause")
         if signal == .resume {
             // An earlier release paused servers with a signal.
-            let hasSignal = pid(of: folder).flatMap(ProcessUsage.of)?.isPaused ?? false
+            let hasSignal =
+                OwnMachine.isLinux && pid(of: folder).flatMap(ProcessUsage.of)?.isPaused == true
             return isFrozen || !hasSignal || tell("kill", "--signal", "CONT")
         }
         return tell("kill", "--signal", signal.name ?? String(signal.number))

@@ -1,6 +1,5 @@
 // Recognizes the servers of this machine by their command lines, whatever has started them.
 
-internal import Storage
 internal import SystemCalls
 
 /// A running server of this machine, of either product.
@@ -22,9 +21,8 @@ package struct LocalServer: Equatable, Sendable {
 
     /// Kills the servers that were started with a zoo.cfg below this folder, also if it is deleted.
     package static func killAll(below folder: String) {
-        for pid in LockHolders.processes {
-            let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
-            let path = configuration(in: words.map(String.init))
+        for pid in ProcessTable.ids {
+            let path = configuration(in: ProcessTable.arguments(of: pid))
             if path?.hasPrefix(folder + "/") ?? false { try? Signal.kill.send(to: pid) }
         }
     }

@@ -33,7 +33,7 @@ package struct LockHolders {
     /// does not count.
     var all: [Int32] {
         let own = KernelFile.text("/proc/self/cmdline")
-        return LockHolders.processes.filter { pid in
+        return ProcessTable.ids.filter { pid in
             contains(pid) == true && KernelFile.text("/proc/\(pid)/cmdline") != own
         }
     }
@@ -48,25 +48,26 @@ package struct LockHolders {
         return lines.contains { $0.contains("FLOCK") && $0.contains("WRITE") }
     }
 
-    package static var processes: [Int32] {
-        ((try? POSIXFileSystem().list("/proc")) ?? []).compactMap { Int32($0) }.sorted()
-    }
-
     /// Returns a running process of the group; nil if there is none.
     ///
     /// An ended process stays a member until its parent collects it, but it does nothing any more.
     static func member(ofGroup group: Int32) -> Int32? {
         guard Processes.exists(-group) else { return nil }
-        let all = processes
+        let all = ProcessTable.ids
         // Without /proc, a group that accepts a signal counts as running.
         guard !all.isEmpty else { return group }
-        return all.first { pid in
-            guard Processes.group(of: pid) == group,
-                let fields = KernelFile.text("/proc/\(pid)/stat"),
+        return all.first { Processes.group(of: $0) == group && isRunning($0) }
+    }
+
+    private static func isRunning(_ pid: Int32) -> Bool {
+        #if canImport(Darwin)
+            return ProcessTable.isRunning(pid)
+        #else
+            guard let fields = KernelFile.text("/proc/\(pid)/stat"),
                 let name = fields.lastIndex(of: ")")
             else { return false }
             let state = fields[fields.index(after: name)...].first { $0 != " " }
             return state != "Z" && state != "X"
-        }
+        #endif
     }
 }

@@ -50,7 +50,7 @@ enum Descendants {
     /// The descendants of this process that run now.
     static var running: [Int32] {
         #if canImport(Darwin)
-            return find(of: OwnProcess.id, Processes.relatives)
+            return find(of: OwnProcess.id, ProcessTable.relatives)
         #else
             return find(of: OwnProcess.id, in: rows)
         #endif
@@ -61,7 +61,7 @@ enum Descendants {
     /// `group` is the group of the guard.
     static func left(by group: Int32, except strangers: Set<Int32>) -> [Int32] {
         #if canImport(Darwin)
-            return find(of: group, except: strangers, Processes.relatives)
+            return find(of: group, except: strangers, ProcessTable.relatives)
         #else
             return find(of: OwnProcess.id, in: rows, except: strangers)
         #endif
@@ -69,10 +69,7 @@ enum Descendants {
 
     #if !canImport(Darwin)
         private static var rows: [Row] {
-            let names = (try? POSIXFileSystem().list("/proc")) ?? []
-            return names.compactMap { Int32($0) }.compactMap { pid in
-                ProcessLine(of: pid).flatMap { Row($0) }
-            }
+            ProcessTable.ids.compactMap { pid in ProcessLine(of: pid).flatMap { Row($0) } }
         }
     #endif
 }

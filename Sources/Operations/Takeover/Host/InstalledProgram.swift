@@ -146,7 +146,7 @@ struct InstalledProgram {
             $0.hasPrefix("aviary-") && !$0.contains(".")
         }
         guard source != nil, !copies.isEmpty else { return }
-        let running = LockHolders.processes.compactMap { Files.target(ofLink: "/proc/\($0)/exe") }
+        let running = ProcessTable.ids.compactMap { Files.target(ofLink: "/proc/\($0)/exe") }
         for name in copies where !running.contains(InstalledProgram.folder + name) {
             let units = Command.run(["grep", "-rqF", "--", name, "/etc/systemd/system"])
             // 1 says that no file has the name.

@@ -34,6 +34,11 @@ struct ReplaceableServer {
     /// Finds the server at this client address; throws if there is none, or if aviary cannot
     /// replace it.
     init(at place: ProbeAddress) throws(LauncherError) {
+        guard OwnMachine.isLinux else {
+            throw LauncherError(
+                "--services replaces servers only on Linux. Name the command that replaces one "
+                    + "server instead: --switch COMMAND")
+        }
         self.place = place
         let port = place.port
         let servers = LocalServer.all(atClientPort: port)

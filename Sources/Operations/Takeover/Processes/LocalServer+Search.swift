@@ -28,7 +28,7 @@ extension LocalServer {
     /// Several can have it at different addresses.
     static func all(atClientPort port: Int) -> [LocalServer] {
         var found: [LocalServer] = []
-        for pid in LockHolders.processes {
+        for pid in ProcessTable.ids {
             let words = (KernelFile.text("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
             guard let named = configuration(in: words.map(String.init)),
                 let path = absolute(named, in: pid), clientPort(in: path, of: pid) == port
@@ -117,7 +117,7 @@ extension LocalServer {
                 sockets.append("socket:[\(columns[9])]")
             }
         }
-        let owner = LockHolders.processes.first { pid in
+        let owner = ProcessTable.ids.first { pid in
             ((try? POSIXFileSystem().list("/proc/\(pid)/fd")) ?? []).contains {
                 sockets.contains(Files.target(ofLink: "/proc/\(pid)/fd/\($0)") ?? "")
             }

@@ -15,7 +15,7 @@ struct RunningScript: Equatable {
     /// Returns those of this host, without the ones that wait for this program.
     static var all: [RunningScript] {
         let own = RunningProcess.line(from: OwnProcess.id).map(\.pid)
-        return LockHolders.processes.compactMap { pid in
+        return ProcessTable.ids.compactMap { pid in
             guard !own.contains(pid), let process = RunningProcess(of: pid), process.isScript,
                 !LocalServer.isElsewhere(pid)
             else { return nil }

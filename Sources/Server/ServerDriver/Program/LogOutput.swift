@@ -34,7 +34,7 @@ final class LogOutput: Sendable, Equatable {
     init(_ descriptor: CInt, backlogSizeMax: Int = 4 << 20) {
         self.descriptor = descriptor
         self.backlogSizeMax = backlogSizeMax
-        self.path = Files.target(ofLink: "/proc/self/fd/\(descriptor)").flatMap { path in
+        self.path = Descriptor.path(of: descriptor).flatMap { path in
             let own = FileStatus(descriptor: descriptor)
             return own?.kind == .file && own?.isSameFile(as: FileStatus(path)) == true ? path : nil
         }
