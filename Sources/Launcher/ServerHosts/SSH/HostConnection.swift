@@ -200,15 +200,39 @@ package struct HostProgram {
         let folder = HostProgram.quoted(String(remotePath.prefix(upTo: lastSlash)))
         // With SELinux, systemd starts no program below /var/lib without this label.
         let command = HostProgram.shell(
-            "umask 022; mkdir -p \(folder) && cat > \(target).$$ && chmod 755 \(target).$$ && "
+            kindCheck
+                + "umask 022; mkdir -p \(folder) && cat > \(target).$$ && chmod 755 \(target).$$ && "
                 + "{ chcon -t bin_t \(target).$$ 2>/dev/null; mv -f \(target).$$ \(target); }")
         let result = Command.run(ssh + [command], input: descriptor, seconds: 600)
+        if result.code == HostProgram.otherKindCode {
+            let kind = result.output.split(separator: "\n").last ?? "another system"
+            throw LauncherError(
+                "\(host) runs \(kind), and this program is for \(HostProgram.ownKind). Run aviary "
+                    + "on a machine like that host, or name a program for it in the spec: "
+                    + "'ssh: {binary: PATH}'")
+        }
         guard result.code == 0 else {
             throw LauncherError(
                 "\(host): the program cannot be copied to \(remotePath): \(result.complaint). Name "
                     + "a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
             )
         }
+    }
+
+    /// The system and the processor of this machine, as `uname -sm` prints them.
+    private static var ownKind: String {
+        "\(OwnMachine.names.system) \(OwnMachine.names.processor)"
+    }
+    private static let otherKindCode: Int32 = 97
+
+    /// Shell commands that print the kind of a host and end, if this program cannot run there.
+    ///
+    /// The operator answers for any other program.
+    private var kindCheck: String {
+        guard path == SSHHost.ownProgram || path == OwnProcess.program else { return "" }
+        return
+            "if kind=$(uname -sm) && [ \"$kind\" != \(HostProgram.quoted(HostProgram.ownKind)) ]; "
+            + "then echo \"$kind\"; exit \(HostProgram.otherKindCode); fi; "
     }
 
     private var lastSlash: String.Index { remotePath.lastIndex(of: "/") ?? remotePath.startIndex }

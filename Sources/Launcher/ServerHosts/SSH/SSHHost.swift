@@ -121,7 +121,7 @@ package final class SSHHost: ServerHost {
     /// The path of this program.
     static var ownProgram: String {
         #if canImport(Darwin)
-            return CommandLine.arguments[0]
+            return OwnProcess.program ?? CommandLine.arguments[0]
         #else
             return "/proc/self/exe"
         #endif
