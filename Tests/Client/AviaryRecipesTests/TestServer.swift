@@ -26,8 +26,11 @@ final class TestServer: Sendable {
         clientPortAddress=127.0.0.1
         admin.enableServer=false
         """.write(to: configuration, atomically: true, encoding: .utf8)
-        let program = URL(fileURLWithPath: CommandLine.arguments[0])
-            .deletingLastPathComponent().appendingPathComponent("aviary")
+        // On macOS, a program of the toolchain loads the tests, so Tests/run.py names the folder.
+        let programs =
+            ProcessInfo.processInfo.environment["TEST_PROGRAMS"].map { URL(fileURLWithPath: $0) }
+            ?? URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent()
+        let program = programs.appendingPathComponent("aviary")
         // The shell ends the server when this process, and with it the pipe, is gone.
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/bin/sh")

@@ -1,6 +1,7 @@
 import Dispatch
 import ServerHosts
 import Synchronization
+import SystemCalls
 import Testing
 
 /// Counts how many callers have a port at the same moment.
@@ -9,7 +10,8 @@ private final class Owners: Sendable {
     let most = Atomic(0)
 }
 
-@Test func `only one of many launchers gets a port`() throws {
+@Test(.enabled(if: OwnMachine.isLinux, "only Linux reserves a port that does not listen"))
+func `only one of many launchers gets a port`() throws {
     let first = try #require(PortReservation.take(14_000, isLoopback: true, orAny: true))
     let port = first.port
     first.close()
@@ -28,7 +30,8 @@ private final class Owners: Sendable {
     #expect(owners.most.load(ordering: .sequentiallyConsistent) == 1)
 }
 
-@Test func `no other launcher gets a port while it moves to one address`() throws {
+@Test(.enabled(if: OwnMachine.isLinux, "only Linux reserves a port that does not listen"))
+func `no other launcher gets a port while it moves to one address`() throws {
     let reservation = try #require(PortReservation.take(15_000, isLoopback: false, orAny: true))
     defer { reservation.close() }
     let isMoved = Atomic(false)
@@ -54,4 +57,15 @@ private final class Owners: Sendable {
     }
     #expect(thefts.load(ordering: .sequentiallyConsistent) == 0)
     try reservation.move(to: "127.0.0.1")
+}
+
+@Test func `a port is taken if another server listens there at all addresses`() throws {
+    let address = NetworkAddress(isLoopback: false, port: 0)
+    let other = try StreamSocket.open(for: address)
+    defer { Descriptor.close(other) }
+    StreamSocket.set(.reuseAddress, true, on: other)
+    try StreamSocket.bind(other, to: address)
+    try StreamSocket.listen(other, backlog: 8)
+    let port = StreamSocket.port(of: other)
+    #expect(PortReservation.take(port, isLoopback: true, orAny: false) == nil)
 }

@@ -110,7 +110,7 @@ private func mode(_ path: String) throws -> Int {
 @Test func `a verb that has waited for the lock sees what the other one has changed`() throws {
     try withFolder { folder throws in
         var spec = try #require(try folder.load())
-        var ensemble = try ManagedEnsemble(spec, in: folder, binary: "/bin/true")
+        var ensemble = try ManagedEnsemble(spec, in: folder, binary: "/usr/bin/true")
         spec.servers[0].id += 3
         try folder.save(spec)
         let ids = try ensemble.exclusively(for: "down") { $0.servers.map(\.server.id) }
@@ -121,7 +121,7 @@ private func mode(_ path: String) throws -> Int {
 @Test func `no server starts in the folder of a purged ensemble`() throws {
     try withFolder { folder throws in
         let spec = try #require(try folder.load())
-        var ensemble = try ManagedEnsemble(spec, in: folder, binary: "/bin/true")
+        var ensemble = try ManagedEnsemble(spec, in: folder, binary: "/usr/bin/true")
         #expect(try ensemble.purge() == [])
         #expect(folder.isGone)
         let error = #expect(throws: LauncherError.self) { try ensemble.start(1) }

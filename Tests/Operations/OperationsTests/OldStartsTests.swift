@@ -1,4 +1,5 @@
 import Foundation
+import SystemCalls
 import Testing
 
 @testable import ServerHosts
@@ -190,7 +191,9 @@ import Testing
         #expect(others.allSatisfy { $0 <= UnitTakeover.names[0] })
     }
 
-    @Test(arguments: [JobTable.Form.systemCrontab, .script])
+    @Test(
+        .enabled(if: OwnMachine.isLinux, "needs GNU sed"),
+        arguments: [JobTable.Form.systemCrontab, .script])
     func `an operator puts a line out of use and brings it back`(form: JobTable.Form) throws {
         let path = NSTemporaryDirectory() + "jobs \(UInt64.random(in: 0 ... .max))"
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -1,5 +1,6 @@
 import Foundation
 import ServerProbes
+import SystemCalls
 import Testing
 
 @testable import ServerHosts
@@ -113,7 +114,8 @@ func `a server is found by its command line`(line: String, file: String?) {
         #expect(lines.last == "systemctl enable --now aviary-2181.service")
     }
 
-    @Test func `the line that stops a service waits for its server`() throws {
+    @Test(.enabled(if: OwnMachine.isLinux, "needs /proc"))
+    func `the line that stops a service waits for its server`() throws {
         // The script of a service from /etc/init.d can do nothing, and say that it has ended the server.
         var old = ServerReplacementTests.server("zookeeper.service", "java")
         old.server.pid = UnitTakeoverTests.server()

@@ -34,7 +34,7 @@ import Testing
         return pid
     }
 
-    @Test(.enabled(if: hasProcesses), arguments: [false, true])
+    @Test(.enabled(if: hasProcesses, "needs /proc"), arguments: [false, true])
     func `a server that outlives the stop of its unit ends before the next one starts`(
         isWayBack: Bool
     ) throws {

@@ -89,7 +89,7 @@ import Testing
         #expect(found.loops.isEmpty && found.problems.count == 1)
     }
 
-    @Test(.enabled(if: FileManager.default.fileExists(atPath: "/proc/self/stat")))
+    @Test(.enabled(if: FileManager.default.fileExists(atPath: "/proc/self/stat"), "needs /proc"))
     func `running scripts are found`() throws {
         let script = "while :; do sleep 0.1; done"
         let pid = try Processes.spawn("/bin/sh", ["-c", script], [])
