@@ -4,11 +4,14 @@
     Tests/run.py quick      everything that a change needs: 'make test'
     Tests/run.py all        the long proofs as well: 'make test-all'
     Tests/run.py unit       the Swift tests alone, those that FILTER names: 'make unit FILTER=TidyTests'
+    Tests/run.py platforms  the type check for macOS alone: 'make platforms'
     Tests/run.py 3/10       the third tenth of the long proofs
 
 Unit tests, quick interoperability tests and the simulator use a build of their own, with assertions. Its machines are optimized:
 simulated ensembles take seconds in it, and minutes in a plain debug build. Long interoperability tests use the release. TEST_BUILD names
 another folder for the build of the tests, such as a cache outside the clone.
+
+On macOS it runs the style check, the unit tests and a smoke run, and names the stages that need Linux. It must work with Python 3.9.
 """
 from __future__ import annotations
 
@@ -48,6 +51,7 @@ class Stage:
     name: str
     commands: Callable[[], list[Command]]
     needs: tuple[str, ...] = ()
+    needs_linux: bool = False
     seconds: float = 0
     result: str = "not run"
     ended: threading.Event = field(default_factory=threading.Event)
@@ -58,6 +62,9 @@ class Stage:
 
     def run(self, others: dict[str, Stage]) -> None:
         try:
+            if self.needs_linux:
+                self.result = "not run: needs Linux"
+                return
             for each in self.needs:
                 others[each].ended.wait()
             if all(others[each].result == "passed" for each in self.needs):
@@ -115,21 +122,35 @@ def downloads() -> Command:
     return [str(PYTEST.with_name("python")), "-c", words], {"PYTHONPATH": str(INTEROP)}
 
 
-def stages(part: str) -> list[Stage]:
+def stages(part: str, system: str = sys.platform) -> list[Stage]:
+    """The stages of a run on this system."""
+    found = linux_stages(part)
+    if system == "linux" or part in ("unit", "platforms"):
+        return found
+    for stage in found:
+        stage.needs_linux = stage.name not in ("build", "unit tests", "style")
+    return [*found, Stage("smoke", lambda: [plain("Tests/Platforms/smoke.sh", str(BUILD / "debug" / "aviary"))], ("build",))]
+
+
+def linux_stages(part: str) -> list[Stage]:
     quick = part == "quick"
     wanted = os.environ.get("FILTER", "") if part == "unit" else "SimulationTests" if "/" in part else ""
     swift = ["swift", "test", *OPTIONS, "--skip-build", "--parallel", *(["--filter", wanted] if wanted else [])]
+    tests_part = os.environ.get("TESTS_PART", "quick") if part == "unit" else part
     made = ROOT / ".build" / "release" / "aviary"
     # A copy, because `make package` in a test links the release again while others run it.
     binary = BUILD / "debug" / "aviary" if quick else ROOT / ".build" / "tested" / "release" / "aviary"
     release = [plain("make", "build"), plain("install", "-D", str(made), str(binary))]
     found = [
         Stage("build", lambda: [(["swift", "build", *OPTIONS, "--build-tests"], OPTIMIZED)]),
-        Stage("unit tests", lambda: [(swift, {"TESTS_PART": os.environ.get("TESTS_PART", "quick") if part == "unit" else part, **OPTIMIZED})],
-              ("build",)),
+        Stage("unit tests", lambda: [(swift, {"TESTS_PART": tests_part, "TEST_PROGRAMS": str(BUILD / "debug"), **OPTIMIZED})], ("build",)),
     ]
     if part == "unit":
         return found
+    # It takes files and flags from the plan of the build.
+    platforms = Stage("platforms", lambda: [plain("nice", "Tests/Platforms/check.py")], ("build",))
+    if part == "platforms":
+        return [found[0], platforms]
     # The tests with servers take longest, so they get the processor first.
     swift.insert(0, "nice")
     found += [
@@ -144,6 +165,8 @@ def stages(part: str) -> list[Stage]:
             Stage("style of Python", lambda: [
                 plain(str(PYTEST.with_name("ruff")), "check", "--no-cache", "--config", "Tests/ruff.toml", "Tests", "bench")], ("packages",)),
         ]
+    if part == "all":
+        found.append(platforms)
     # SwiftPM does one thing at a time.
     found.append(Stage("binary", lambda: [] if quick else release, ("build",) if quick else ("unit tests",)))
     if not quick:
@@ -186,7 +209,7 @@ def slowest(stage: Stage) -> list[tuple[float, str]]:
 
 
 def main(part: str = "quick") -> int:
-    if part not in ("quick", "all", "unit") and not re.fullmatch(r"([1-9]|10)/10", part):
+    if part not in ("quick", "all", "unit", "platforms") and not re.fullmatch(r"([1-9]|10)/10", part):
         say(__doc__ or "")
         return 64
     LOGS.mkdir(parents=True, exist_ok=True)

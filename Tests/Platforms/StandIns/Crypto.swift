@@ -1,0 +1,35 @@
+// swift-format-ignore-file
+// The part of CryptoKit that Aviary uses. Arrays stand for `Data` and `DataProtocol`.
+
+public protocol Digest: Sequence, Hashable, Sendable where Element == UInt8 {}
+public struct AnyDigest: Digest { public func makeIterator() -> Array<UInt8>.Iterator {} }
+public protocol HashFunction { associatedtype Digest: Crypto.Digest = AnyDigest }
+extension HashFunction {
+    public static var blockByteCount: Int {}
+    public static func hash(data: some RandomAccessCollection<UInt8>) -> Digest {}
+    public mutating func update(data: some RandomAccessCollection<UInt8>) {}
+    public mutating func update(bufferPointer: UnsafeRawBufferPointer) {}
+    public func finalize() -> Digest {}
+}
+public struct SHA256: HashFunction { public init() {} }
+public struct SHA384: HashFunction {}
+public struct SHA512: HashFunction {}
+public enum Insecure {
+    public struct MD5: HashFunction {}
+    public struct SHA1: HashFunction {}
+}
+public struct SymmetricKey: Sendable { public init(data: [UInt8]) {} }
+public struct HMAC<H: HashFunction> {
+    public static func authenticationCode(for data: [UInt8], using key: SymmetricKey) -> AnyDigest {}
+    public static func isValidAuthenticationCode(_ code: [UInt8], authenticating data: [UInt8], using key: SymmetricKey) -> Bool {}
+}
+public enum P256 {
+    public enum Signing {
+        public struct PublicKey { public var derRepresentation: [UInt8] {} }
+        public struct PrivateKey {
+            public init() {}
+            public var derRepresentation: [UInt8] {}
+            public var publicKey: PublicKey {}
+        }
+    }
+}

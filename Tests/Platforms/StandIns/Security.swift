@@ -1,0 +1,3 @@
+// swift-format-ignore-file
+// NIOSSL imports this framework.
+
