@@ -453,18 +453,18 @@ let computing: Set = [
     "EnsemblePlan", "Fuzzing", "Quorum", "Reconciler", "Salvage", "ServerCore", "Simulation",
     "Storage", "Tree",
 ]
+// Tests/run.py sets this variable.
+let isTestBuild = Context.environment["AVIARY_TEST_BUILD"] != nil
 for target in package.targets where target.type != .system {
     let isStrict = !seesCoreFoundation(target)
     let features = upcoming.filter { $0 != "MemberImportVisibility" || isStrict }
     target.swiftSettings =
         features.map { .enableUpcomingFeature($0) }
-        + [
-            .enableExperimentalFeature("Lifetimes"),
-            .strictMemorySafety(),
-            .treatAllWarnings(as: .error),
-        ]
-    // Tests/run.py sets this variable. Simulated ensembles take seconds with optimized sources.
-    if Context.environment["AVIARY_TEST_BUILD"] != nil, computing.contains(target.name) {
+        + [.enableExperimentalFeature("Lifetimes"), .strictMemorySafety()]
+    // A new warning of a later compiler must not stop the build of a user.
+    if isTestBuild { target.swiftSettings?.append(.treatAllWarnings(as: .error)) }
+    // Simulated ensembles take seconds with optimized sources.
+    if isTestBuild, computing.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
     }
     // Tests are debug builds. Sources/Base/AviaryMutants explains the use of this flag.
