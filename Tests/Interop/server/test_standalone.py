@@ -246,6 +246,22 @@ def test_only_the_torn_record_at_the_end_of_the_log_is_lost(server):
     assert trees.create(session, "/n19") == "/n19"
 
 
+def test_the_log_has_the_lines_for_which_scripts_wait(server):
+    eventually(lambda: "PrepRequestProcessor (sid:0) started" in server.log)
+    assert re.search(rf"binding to port \S*/[\d.]+:{server.client_port}$", server.log, re.MULTILINE)
+
+
+@pytest.mark.ours
+def test_a_server_with_damaged_data_does_not_say_that_it_is_ready(server):
+    trees.create(server.session(), "/n")
+    server.stop()
+    for each in (server.data / "version-2").glob("snapshot.*"):
+        each.unlink()
+    server.log_path.unlink()
+    server.start()
+    assert server.process.wait(20) != 0 and "ready for clients" not in server.log
+
+
 @pytest.mark.ours
 def test_a_server_reads_its_data_only_if_it_has_its_port(server):
     """Apache's server takes no lock on its data. While it writes a record, the log looks torn."""

@@ -1,5 +1,7 @@
 import AviaryRecords
+import Configuration
 import NIOCore
+import ServerCore
 
 /// A client port of a server.
 ///
@@ -36,15 +38,25 @@ final class ClientPort {
                     return channel.close(promise: nil)
                 }
                 this.listener = channel
-                this.host.serverLog.write(
-                    .info,
-                    "binding to \(this.name) \(channel.localAddress?.description ?? "\(port)")")
+                this.announce(channel.localAddress)
             case .failure(let error):
                 this.host.serverLog.write(
                     .error, ClientPort.complaint(port, error.inWords, key: this.key))
                 failed()
             }
         }
+    }
+
+    /// Logs the open port in the words of Apache ZooKeeper, for which Testcontainers and scripts wait.
+    private func announce(_ bound: SocketAddress?) {
+        let address = bound?.ipAddress ?? "0.0.0.0"
+        let place =
+            HostName.isWildcard(address) ? "0.0.0.0/0.0.0.0" : "/" + HostName.bracketed(address)
+        host.serverLog.write(.info, "binding to \(name) \(place):\(bound?.port ?? Int(port))")
+        if case .secure = listenerOf.kind { return }
+        guard host.links == nil, host.replica.isServing else { return }
+        host.serverLog.write(
+            .info, "ready for clients (in Apache's words: PrepRequestProcessor (sid:0) started)")
     }
 
     /// The words for a port that cannot be opened.
