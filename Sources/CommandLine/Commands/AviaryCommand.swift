@@ -14,11 +14,10 @@ package struct AviaryCommand: AsyncParsableCommand {
         commandName: "aviary",
         abstract: "A whole ZooKeeper ensemble in one binary.",
         discussion: """
-            A first ensemble:
-              aviary up --detach             start three servers
+            Examples:
+              aviary up --detach             start three servers; 'aviary down' stops them
               aviary cli create /hello you   write a znode
-              aviary status                  see which server leads
-              aviary down                    stop the servers, and keep the data
+              aviary test -- pytest          give your tests servers of their own
             """,
         version: AviaryVersion.number,
         subcommands: [
