@@ -14,6 +14,8 @@ SAME_BYTES := SWIFT_DETERMINISTIC_HASHING=1 $(if $(word 2,$(CURDIR)),,CCC_OVERRI
 # release leaves it out. One form of diagnostics: a build in a terminal and one without would not share their results.
 CHECKED := $(SAME_BYTES) swift build -c release --static-swift-stdlib --no-color-diagnostics
 RELEASE := $(CHECKED) -Xswiftc -enforce-exclusivity=unchecked
+# Most of the time of a build goes into optimization and debug information. A debug build would have the mutants, and compile file by file.
+QUICK := swift build -c release --scratch-path .build/quick -debug-info-format none -Xswiftc -Onone -Xcc -O0
 # Processes of one thread each, which need not count references atomically.
 SIMULATOR := $(RELEASE) --product simulate -Xswiftc -Xfrontend -Xswiftc -assume-single-threaded
 AVIARY := .build/release/aviary
@@ -39,19 +41,45 @@ libraries:
 build: libraries ## build the release binary, .build/release/aviary
 	$(ORIGIN) $(RELEASE) --product aviary
 
-package: libraries ## what people install, into .build/package: a tarball that needs only glibc 2.34, and a Debian package
+package: libraries ## the first part of a release, into .build/package: a tarball that needs only glibc 2.34, and a Debian package
+ifndef FROM_BINARY
 	docker/package/static.sh .build/static
 	$(ORIGIN) PKG_CONFIG_PATH=$(CURDIR)/.build/static $(RELEASE) --product aviary
-	docker/package/package.py $(AVIARY) .build/package
+endif
+	docker/package/package.py $(or $(FROM_BINARY),$(AVIARY)) .build/package
 
-up: build ## build, then start three servers on this machine until Ctrl-C
-	$(AVIARY) up
+release-tools: libraries
+	@docker/package/tools.sh
+
+release: release-tools package ## all that people install, into .build/dist: also rpm, image, wheel and chart; FROM_BINARY=FILE builds nothing
+	docker/package/release.py .build/package .build/dist
+
+checksums: ## write SHA256SUMS again, for the files of several machines in one folder: FOLDER=.build/dist
+	docker/package/release.py --checksums $(or $(FOLDER),.build/dist)
+
+draft: checksums ## upload .build/dist to GitHub as the draft of a release: TAG=v1.2.3
+	gh release create "$(TAG)" --draft --verify-tag --title "Aviary $(TAG)" \
+	    --notes "$$(awk '/^## / { count++; next } count == 1' CHANGELOG.md)" $(or $(FOLDER),.build/dist)/*
+
+quick: libraries ## build without optimization, in less than half the time: .build/quick/release/aviary
+	$(ORIGIN) $(QUICK) --product aviary
+	@echo "This is the quick build: enough to try Aviary, and many times slower. For real work and for figures, type 'make build'."
+
+up: $(if $(wildcard $(AVIARY)),build,quick) ## start three servers until Ctrl-C, from the quick build unless 'make build' has run
+	$(if $(filter build,$^),$(AVIARY),.build/quick/release/aviary) up
+
+pictures: build ## the README's output of 'aviary up' and its picture of the console, from a running ensemble
+	Tests/Interop/setup.sh
+	.build-interop/venv/bin/python Tests/pictures.py
 
 test: libraries ## what a change needs: style, unit tests, simulated ensembles, real servers with real clients
 	Tests/run.py quick
 
 test-all: libraries ## the same with all long proofs, against the release
 	Tests/run.py all
+
+platforms: libraries ## type-check all sources for macOS on arm64, on Linux
+	@Tests/run.py platforms
 
 lint: ## the formatter, strict
 	swift format lint --strict --recursive --parallel Package.swift Sources Tests
@@ -105,4 +133,4 @@ bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='-
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libraries build package up test test-all lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench
+.PHONY: help libraries build quick pictures package release-tools release checksums draft up test test-all platforms lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench
