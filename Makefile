@@ -13,7 +13,8 @@ SAME_BYTES := SWIFT_DETERMINISTIC_HASHING=1 $(if $(word 2,$(CURDIR)),,CCC_OVERRI
 # The builds of the tests check that no two accesses to a variable overlap. This takes a third of the instructions of a request, so a
 # release leaves it out. One form of diagnostics: a build in a terminal and one without would not share their results.
 CHECKED := $(SAME_BYTES) swift build -c release --static-swift-stdlib --no-color-diagnostics
-RELEASE := $(CHECKED) -Xswiftc -enforce-exclusivity=unchecked
+# Nothing looks up the symbols of the program, and their table is a tenth of its size.
+RELEASE := $(CHECKED) -Xswiftc -enforce-exclusivity=unchecked $(if $(filter Linux,$(shell uname)),-Xlinker --no-export-dynamic)
 # Most of the time of a build goes into optimization and debug information. A debug build would have the mutants, and compile file by file.
 QUICK := swift build -c release --scratch-path .build/quick -debug-info-format none -Xswiftc -Onone -Xcc -O0
 # Processes of one thread each, which need not count references atomically.
