@@ -103,6 +103,17 @@ def test_commands_do_what_the_page_says(page, reader, tmp_path):
         assert is_like(text, lines), f"{page.name}, line {line} prints:\n{text}"
 
 
+def test_the_readme_shows_what_aviary_up_prints(aviary):
+    """Numbers and roles differ from run to run. `make pictures` writes the text again."""
+    def form(text):
+        return [re.sub(r"[\d.]+|leader|follower", "*", line).split() for line in text.splitlines()]
+    [shown] = re.findall(r"make pictures writes this -->\n```text\n(.*?)```", PAGES[0].read_text(), re.DOTALL)
+    code, out, err = aviary("up", "--detach")
+    # A busy machine may not have opened the console yet.
+    ours, theirs = ([line for line in form(text) if line and line[0] not in ("Console:", "*")] for text in (out, shown))
+    assert code == 0 and ours == theirs, out + err
+
+
 JUNIT_TEST = """
 import java.net.Socket;
 import org.junit.jupiter.api.Test;
@@ -170,6 +181,7 @@ def test_the_github_example_gives_servers_to_the_tests_of_an_application(tmp_pat
 
 
 @pytest.mark.parametrize("page", [*PAGES, *sorted((places.ROOT / "Documentation").glob("*/*.md")), places.ROOT / "CONTRIBUTING.md",
+                                  places.ROOT / "CHANGELOG.md",
                                   pytest.param(places.ROOT / "SECURITY.md", id="security-policy")], ids=lambda page: page.stem)
 def test_links_have_existing_targets(page):
     links = re.findall(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)", page.read_text())
