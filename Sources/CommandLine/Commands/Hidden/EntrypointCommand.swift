@@ -54,9 +54,7 @@ struct EntrypointCommand: AsyncParsableCommand {
     func run() async throws {
         if words == ["--help"] || words == ["-h"] { throw CleanExit.helpRequest(self) }
         guard OwnMachine.isLinux else {
-            throw ValidationError(
-                "the entrypoint is for containers, which run Linux. 'aviary server ZOO.CFG' runs a server here"
-            )
+            throw ValidationError("the entrypoint is only for containers, which run Linux")
         }
         var shellWords: [String]?
         do {
