@@ -188,7 +188,7 @@ def test_links_have_existing_targets(page):
     lost = []
     for path, heading in links:
         target = page.parent / path if path else page
-        headings = re.findall(r"^#+ (.*)", target.read_text(), re.MULTILINE) if target.is_file() else []
+        headings = re.findall(r"^#+ (.*)", target.read_text(), re.MULTILINE) if heading and target.is_file() else []
         anchors = {re.sub(r"[^\w\- ]", "", each.lower()).replace(" ", "-") for each in headings}
         if not target.exists() or heading and heading not in anchors:
             lost.append(f"{path}#{heading}" if heading else path)
