@@ -23,8 +23,11 @@ FILES = places.ROOT / "compose"
 
 
 @pytest.fixture
-def engine(module_engine):
+def engine(module_engine, request):
     yield module_engine
+    if getattr(getattr(request.node, "report_call", None), "failed", False):
+        for each in module_engine.projects:
+            print(each("ps", "-a"), each("logs", "--no-color", "--tail", "25"), sep="\n")
     module_engine.tidy()
 
 
@@ -41,11 +44,13 @@ def project(engine, tmp_path):
     return make
 
 
-def fastest_answer(address, port=2181, seconds=40):
+def fastest_answer(address, port=2181, seconds=90):
     """The mode of the server, as soon as it serves. Each try is a connection, which is faster than a new process."""
+    begun = time.monotonic()
 
     def mode():
-        with socket.create_connection((address, port), timeout=1) as connection:
+        # The timeout grows, because a busy machine can need more than a second for each answer.
+        with socket.create_connection((address, port), timeout=1 + (time.monotonic() - begun) / 4) as connection:
             connection.sendall(b"srvr")
             text = b"".join(iter(lambda: connection.recv(65536), b"")).decode()
         found = re.search(r"^Mode: (\S+)", text, re.M)
@@ -517,13 +522,13 @@ def test_swarm_file_starts_an_ensemble_that_keeps_data(engine, swarm, kazoo, tmp
     labels = [word for number in (1, 2, 3) for word in ("--label-add", f"zoo{number}=yes")]
     engine("node", "update", *labels, *engine("node", "ls", "-q").split())
     engine("stack", "deploy", "--resolve-image", "never", "-c", str(file), swarm)
-    modes = [fastest_answer("127.0.0.1", port, 90) for port in ports]
+    modes = [fastest_answer("127.0.0.1", port) for port in ports]
     assert sorted(modes) == ["follower", "follower", "leader"]
     client = kazoo(",".join(f"127.0.0.1:{port}" for port in ports))
     client.create("/kept", b"in the swarm")
     # The engine replaces a container. The new container uses the same data.
     engine("service", "update", "--force", "--detach=false", f"{swarm}_zoo1", seconds=90)
-    fastest_answer("127.0.0.1", ports[0], 90)
+    fastest_answer("127.0.0.1", ports[0])
     client.retry(client.sync, "/kept")
     assert client.retry(client.get, "/kept")[0] == b"in the swarm"
 
@@ -732,7 +737,7 @@ def test_containers_of_apache_become_ours_and_go_back(engine, tmp_path):
             engine.run("--name", name, "--network", network, "-p", f"127.0.0.1:{port}:2181", "-e", f"ZOO_MY_ID={number}", "--memory", "700m",
                        "-v", f"{file}:/conf/zoo.cfg:ro", "--restart", "unless-stopped", image)
         for port in ports:
-            fastest_answer("127.0.0.1", port, 90)
+            fastest_answer("127.0.0.1", port)
         addresses = ",".join(f"127.0.0.1:{port}" for port in ports)
         load, aviary, servers = Load(addresses, 2), Launcher(tmp_path), types.SimpleNamespace(addresses=lambda: addresses)
         before = {name: kept(engine, name) for name in names}
