@@ -205,6 +205,10 @@ def main() -> None:
     if len(sys.argv) != 3:
         sys.exit("usage: package.py AVIARY_BINARY DIRECTORY")
     binary, directory = map(pathlib.Path, sys.argv[1:])
+    if not binary.is_file():
+        sys.exit(f"package.py: there is no file {binary}")
+    if directory.resolve() in binary.resolve().parents:
+        sys.exit(f"package.py: {binary} is in {directory}, which is made anew. Copy it to another folder first")
     shutil.rmtree(directory, ignore_errors=True)
     try:
         check(binary)

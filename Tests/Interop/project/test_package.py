@@ -81,6 +81,13 @@ def test_a_program_that_needs_other_libraries_is_not_packaged(tmp_path):
     assert done.returncode == 1 and "/bin/bash needs libtinfo.so.6" in done.stderr
 
 
+@pytest.mark.parametrize(("name", "words"), [("aviary", "Copy it to another folder"), ("mistyped", "there is no file")])
+def test_a_wrong_program_does_not_cost_the_last_packages(tmp_path, name, words):
+    (tmp_path / "aviary").touch()
+    ran = subprocess.run([PACKAGER, tmp_path / name, tmp_path], capture_output=True, text=True)
+    assert ran.returncode == 1 and words in ran.stderr and (tmp_path / "aviary").exists()
+
+
 def test_a_program_that_needs_a_newer_c_library_is_not_packaged(monkeypatch):
     monkeypatch.syspath_prepend(PACKAGER.parent)
     package = importlib.import_module("package")
