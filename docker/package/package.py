@@ -208,7 +208,7 @@ def main() -> None:
     if not binary.is_file():
         sys.exit(f"package.py: there is no file {binary}")
     if directory.resolve() in binary.resolve().parents:
-        sys.exit(f"package.py: {binary} is in {directory}, which is made anew. Copy it to another folder first")
+        sys.exit(f"package.py: {binary} is in {directory}, which this script removes first. Copy it to another folder")
     shutil.rmtree(directory, ignore_errors=True)
     try:
         check(binary)
