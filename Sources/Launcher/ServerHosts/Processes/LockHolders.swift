@@ -66,8 +66,10 @@ package struct LockHolders {
             guard let fields = KernelFile.text("/proc/\(pid)/stat"),
                 let name = fields.lastIndex(of: ")")
             else { return false }
-            let state = fields[fields.index(after: name)...].first { $0 != " " }
-            return state != "Z" && state != "X"
+            let words = fields[fields.index(after: name)...].split(separator: " ")
+            // The state is that of the first thread. The sockets stay open until the last one ends.
+            let threadCount = words.dropFirst(17).first.flatMap { Int($0) } ?? 1
+            return threadCount > 1 || words.first != "Z" && words.first != "X"
         #endif
     }
 }

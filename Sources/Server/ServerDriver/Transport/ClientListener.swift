@@ -34,6 +34,7 @@ struct ClientListener {
             .pausingWithoutDescriptors()
             .serverChannelOption(.backlog, value: backlog > 0 ? backlog : Int32(4096))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .leavingPortFree()
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.autoRead, value: false)

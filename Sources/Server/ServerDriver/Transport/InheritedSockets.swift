@@ -1,3 +1,5 @@
+import NIOCore
+import NIOPosix
 import SystemCalls
 
 /// Sockets that the launcher bound before it started this server.
@@ -86,5 +88,14 @@ final class InheritedSockets {
         if let descriptor = descriptors.removeValue(forKey: purpose) {
             Descriptor.close(descriptor)
         }
+    }
+}
+
+extension ServerBootstrap {
+    /// Lets the next server bind the port while accepted connections are still closing.
+    ///
+    /// A connection that comes in the first moment of an inherited socket does not inherit this option.
+    func leavingPortFree() -> ServerBootstrap {
+        childChannelOption(.socketOption(.so_reuseaddr), value: 1)
     }
 }

@@ -125,6 +125,7 @@ final class PeerTransport {
             .pausingWithoutDescriptors()
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .leavingPortFree()
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
                 transport.value.accept(channel, port)
