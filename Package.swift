@@ -135,7 +135,10 @@ let package = Package(
         // The state of a server, as it answers at its ports
         module(
             "Server/ServerProbes",
-            ["AviaryJute", "AviaryRecords", "Configuration", "Formats", "Storage", "SystemCalls"]),
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
+                "Formats", "NIOCore", "NIOPosix", "NIOSSL", "Storage", "SystemCalls",
+            ]),
         // Runs a server: sockets, threads and files
         module(
             "Server/ServerDriver",

@@ -21,6 +21,8 @@ extension ZooKeeperClient {
         public var allowsReadOnly = false
         /// The TLS settings; nil for connections without TLS.
         public var tls: TLS?
+        /// A `user:password` of the scheme `digest`, which goes before the first request.
+        package var password: String?
         /// The user as whom the client logs in (SASL DIGEST-MD5); nil for no login.
         public var login: Login?
 

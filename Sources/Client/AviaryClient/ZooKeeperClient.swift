@@ -83,12 +83,16 @@ public final class ZooKeeperClient: Sendable {
         _ connectString: ConnectString, _ options: Options, _ secure: SecureDialing?,
         _ onEvent: (@Sendable (ClientEvent) -> Void)?
     ) {
-        let machine = SessionMachine(
+        var machine = SessionMachine(
             SessionMachine.Settings(
                 servers: connectString.servers, service: connectString.service,
                 timeout: options.timeout, isReadOnlyAllowed: options.allowsReadOnly,
                 login: options.login,
                 seed: UInt64.random(in: 0...UInt64.max)))
+        if let password = options.password {
+            let packet = AuthPacket(scheme: "digest", auth: Array(password.utf8))
+            machine.credentials.append(.init(packet: packet, waiter: nil))
+        }
         let hub = EventHub()
         let chroot = connectString.chroot
         let progress = NIOLockedValueBox(

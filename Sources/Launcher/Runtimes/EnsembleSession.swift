@@ -61,7 +61,7 @@ package final class EnsembleSession: AdminSession {
         guard let server = client.current.server else { return false }
         var others = access
         others.addresses.servers.removeAll { $0 == server }
-        let place = ProbeAddress(host: server.host, port: server.port)
+        let place = ProbeAddress(host: server.host, port: server.port, security: access.security)
         guard !others.addresses.servers.isEmpty, ProbeAddress.summaries([place])[0].isLeaderOfApache
         else { return false }
         await session.close()

@@ -50,7 +50,8 @@ enum ServerClock {
 
     private static func askForSession(_ server: ServerFacts) async -> ClockFact? {
         let place = ServerAddress(host: server.host, port: server.port)
-        let client = ZooKeeperClient(ConnectString(servers: [place]), timeout: 6000)
+        guard let client = try? ClientSecurity.ofEnvironment.client(ConnectString(servers: [place]))
+        else { return nil }
         let asked = WallClock.seconds()
         var fact: ClockFact?
         do {

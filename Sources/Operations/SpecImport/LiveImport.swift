@@ -190,7 +190,12 @@ extension EnsembleImport {
     private static func answer(
         of address: ServerAddress, _ authentication: String?
     ) async -> Result<LiveServer, ZooKeeperError> {
-        let client = ZooKeeperClient(ConnectString(servers: [address]), timeout: 6000)
+        let client: ZooKeeperClient
+        do {
+            client = try ClientSecurity.ofEnvironment.client(ConnectString(servers: [address]))
+        } catch {
+            return .failure(error)
+        }
         do throws(ZooKeeperError) {
             if let authentication {
                 try await client.addAuth(scheme: "digest", auth: Array(authentication.utf8))

@@ -10,8 +10,7 @@ import X509
 /// The end of one certificate in a key store or a trust store.
 package struct CertificateEnd: Equatable, Sendable {
     /// The time before the end from which a server warns, in seconds.
-    private static let warnedAhead: Int64 = 30 * 86_400
-
+    private var warnedAhead: Int64 = 30 * 86_400
     private let file: String
     private let subject: String
     /// The end, in seconds since 1970.
@@ -58,6 +57,10 @@ package struct CertificateEnd: Equatable, Sendable {
         self.subject = CertificateEnd.name(certificate)
         self.time = Int64(certificate.notValidAfter)
         self.isNeeded = isNeeded
+        // Aviary renews its own certificates, so a short life is no reason for a warning.
+        guard subject.hasSuffix(",O=" + CertificateAuthority.organization) else { return }
+        let life = time - Int64(certificate.notValidBefore) - CertificateAuthority.backdating
+        warnedAhead = min(warnedAhead, max(0, life / 6))
     }
 
     private static func name(_ certificate: NIOSSLCertificate) -> String {
@@ -73,7 +76,7 @@ package struct CertificateEnd: Equatable, Sendable {
     ///
     /// `now`: seconds since 1970.
     package func warning(at now: Int64) -> (text: String, isError: Bool)? {
-        guard time - now < CertificateEnd.warnedAhead else { return nil }
+        guard time - now < warnedAhead else { return nil }
         let parts = CalendarDate.parts(milliseconds: time * 1000)
         let hasEnded = now > time
         return (

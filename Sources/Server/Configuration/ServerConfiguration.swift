@@ -142,6 +142,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var secureClientPortAddress: String?
     /// Whether the client port accepts both plain connections and TLS (`client.portUnification`).
     package var isClientPortUnified = false
+    /// What such a port does with clients without TLS (`aviary.plainClients`).
+    package var plainClients = PlainClients.allow
     /// TLS for clients (`ssl.…`).
     package var tls = TLSSettings()
     /// Whether servers dial each other with TLS (`sslQuorum`).

@@ -30,8 +30,7 @@ package struct AdminAnswer {
         _ command: String, _ place: ProbeAddress, header: String = ""
     ) -> FourLetterClient.Question {
         FourLetterClient.Question(
-            word: "GET /commands/\(command) HTTP/1.0\r\n\(header)\r\n", host: place.host,
-            port: place.port)
+            "GET /commands/\(command) HTTP/1.0\r\n\(header)\r\n", at: place)
     }
 
     /// Asks all AdminServers for one command, and returns their answers in JSON; nil without one.

@@ -1,3 +1,7 @@
+import Certificates
+import NIOCore
+import NIOPosix
+import NIOSSL
 import SystemCalls
 
 /// Asks servers with four letter words, as monitoring tools do.
@@ -7,24 +11,54 @@ package enum FourLetterClient {
     /// A four letter word for a server.
     package struct Question {
         var word: String
-        var host: String
-        var port: Int
+        var place: ProbeAddress
 
         package init(word: String, host: String, port: Int) {
-            self.word = word
-            self.host = host
-            self.port = port
+            self.init(word, at: ProbeAddress(host: host, port: port))
+        }
+
+        package init(_ word: String, at place: ProbeAddress) {
+            (self.word, self.place) = (word, place)
         }
     }
 
-    private static let answerSizeMax = 1 << 22
+    static let answerSizeMax = 1 << 22
+    /// The further milliseconds that a question with TLS may take.
+    private static let handshakeAllowance = 1000
 
     /// Returns the answer to each question; nil if there is none within `milliseconds`.
     package static func ask(_ questions: [Question], milliseconds: Int = 1000) -> [String?] {
+        var secure: [Int: EventLoopFuture<String>] = [:]
+        var plain: [Int] = []
+        for (index, question) in questions.enumerated() {
+            // With unreadable certificates there is no answer: the question never goes without TLS.
+            do {
+                guard var settings = try question.place.security.configuration() else {
+                    plain.append(index)
+                    continue
+                }
+                settings.acceptKeysOfJava()
+                var fetch = WordFetch(
+                    question.word, question.place, try NIOSSLContext(configuration: settings))
+                fetch.timeout = .milliseconds(Int64(milliseconds + handshakeAllowance))
+                secure[index] = fetch.send(on: MultiThreadedEventLoopGroup.singleton.next())
+            } catch { continue }
+        }
+        var answers = [String?](repeating: nil, count: questions.count)
+        for (index, answer) in zip(plain, askPlainly(plain.map { questions[$0] }, milliseconds)) {
+            answers[index] = answer
+        }
+        for (index, answer) in secure { answers[index] = try? answer.wait() }
+        return answers
+    }
+
+    /// Asks without TLS, and so without a further thread.
+    private static func askPlainly(_ questions: [Question], _ milliseconds: Int) -> [String?] {
         var known: [String: [NetworkAddress]] = [:]
         var asked = questions.map { question in
-            let place = "\(question.host) \(question.port)"
-            let addresses = known[place] ?? NetworkAddress.resolve(question.host, question.port)
+            let place = question.place.text
+            let addresses =
+                known[place] ?? NetworkAddress.resolve(question.place.host, question.place.port)
             known[place] = addresses
             return Conversation(word: question.word, addresses: addresses)
         }

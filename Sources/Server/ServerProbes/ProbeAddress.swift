@@ -3,11 +3,14 @@ package import AviaryRecords
 import Configuration
 
 /// The address at which a server listens for clients.
-package struct ProbeAddress {
+package struct ProbeAddress: Sendable {
     package var host: String
     package var port: Int
+    /// The TLS and the login with which a command connects there.
+    package var security = ClientSecurity.ofEnvironment
 
-    package init(host: String, port: Int) {
+    package init(host: String, port: Int, security: ClientSecurity = .ofEnvironment) {
+        self.security = security
         self.host = host
         self.port = port
     }
@@ -30,6 +33,6 @@ package struct ProbeAddress {
 
     package static func ask(_ word: String, _ places: [ProbeAddress]) -> [String?] {
         FourLetterClient.ask(
-            places.map { FourLetterClient.Question(word: word, host: $0.host, port: $0.port) })
+            places.map { FourLetterClient.Question(word, at: $0) })
     }
 }

@@ -16,30 +16,39 @@ package struct ServerHealth: Equatable, Sendable {
     /// A quorum is not required. Otherwise, a probe would restart all servers whenever the quorum
     /// is lost.
     package static func alive(
-        _ host: String, _ port: Int, milliseconds: Int
+        _ host: String, _ port: Int, milliseconds: Int, security: ClientSecurity = .ofEnvironment
     ) -> ServerHealth {
         let answer = FourLetterClient.ask(
-            [FourLetterClient.Question(word: "ruok", host: host, port: port)],
+            [
+                FourLetterClient.Question(
+                    "ruok", at: ProbeAddress(host: host, port: port, security: security))
+            ],
             milliseconds: milliseconds)
         return alive(answer[0], at: "\(host):\(port)")
     }
 
     /// Returns whether the server is ready, which means that it is up to date in a quorum.
     package static func ready(
-        _ host: String, _ port: Int, milliseconds: Int
+        _ host: String, _ port: Int, milliseconds: Int, security: ClientSecurity = .ofEnvironment
     ) -> ServerHealth {
         let answers = FourLetterClient.ask(
             ["srvr", "mntr"].map {
-                FourLetterClient.Question(word: $0, host: host, port: port)
+                FourLetterClient.Question(
+                    $0, at: ProbeAddress(host: host, port: port, security: security))
             }, milliseconds: milliseconds)
         return ready(summary: answers[0], figures: answers[1], at: "\(host):\(port)")
     }
 
     /// Returns leader, follower, observer, standalone or read-only; nil if the server serves no
     /// clients.
-    package static func mode(_ host: String, _ port: Int, milliseconds: Int) -> String? {
+    package static func mode(
+        _ host: String, _ port: Int, milliseconds: Int, security: ClientSecurity = .ofEnvironment
+    ) -> String? {
         let answer = FourLetterClient.ask(
-            [FourLetterClient.Question(word: "srvr", host: host, port: port)],
+            [
+                FourLetterClient.Question(
+                    "srvr", at: ProbeAddress(host: host, port: port, security: security))
+            ],
             milliseconds: milliseconds)
         return ServerSummary(answer[0]).mode
     }

@@ -24,20 +24,22 @@ final class SecureDialing: Sendable {
     typealias Refusal = NIOLockedValueBox<String?>
 
     private let tls: ZooKeeperClient.TLS
-    private let latest: NIOLockedValueBox<Contents>
+    private let latest: NIOLockedValueBox<Contents?>
 
     init(_ tls: ZooKeeperClient.TLS) throws(ZooKeeperError) {
         self.tls = tls
-        self.latest = NIOLockedValueBox(try tls.contents())
+        self.latest = NIOLockedValueBox(try tls.next())
     }
 
     /// Returns what the next connection needs.
     ///
     /// If the files cannot be read now, for example because they are half written, the previous
     /// contents count.
-    func contents(on loop: any EventLoop) -> EventLoopFuture<Contents> {
+    func contents(on loop: any EventLoop) -> EventLoopFuture<Contents?> {
         NIOThreadPool.singleton.runIfActive(eventLoop: loop) { [self] in
-            if let new = try? tls.contents() { latest.withLockedValue { $0 = new } }
+            if case .success(let new) = Result(catching: { try tls.next() }) {
+                latest.withLockedValue { $0 = new }
+            }
             return latest.withLockedValue { $0 }
         }
     }

@@ -292,8 +292,7 @@ final class SessionDriver: @unchecked Sendable {
         _ handler: @escaping @Sendable (SecureDialing.Refusal) -> some ChannelHandler
     ) -> EventLoopFuture<any Channel> {
         let patience = TimeAmount.milliseconds(max(machine.dialPatience, 1))
-        let contents =
-            secure?.contents(on: loop).map { Optional($0) } ?? loop.makeSucceededFuture(nil)
+        let contents = secure?.contents(on: loop) ?? loop.makeSucceededFuture(nil)
         return contents.flatMap { [loop] contents in
             ClientBootstrap(group: loop)
                 .connectTimeout(patience)

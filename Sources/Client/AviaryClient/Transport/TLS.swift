@@ -34,6 +34,8 @@ extension ZooKeeperClient {
         private let configuration: TLSConfiguration?
         /// The check of servers' certificates that belongs to these other settings.
         private let trust: ServerTrust?
+        /// Returns the settings for the next connection, in place of all others; nil is no TLS.
+        private var source: (@Sendable () throws -> TLS?)?
 
         /// Creates TLS settings; the defaults suit servers with a certificate that the system
         /// trusts.
@@ -58,6 +60,20 @@ extension ZooKeeperClient {
             self.verifiesHost = configuration.certificateVerification == .fullVerification
             self.configuration = configuration
             self.trust = trust
+        }
+
+        /// Creates settings that can change between connections, while the session stays.
+        package init(source: @escaping @Sendable () throws -> TLS?) {
+            self.init()
+            self.source = source
+        }
+
+        /// Reads what the next connection needs; nil if it has no TLS.
+        func next() throws(ZooKeeperError) -> SecureDialing.Contents? {
+            guard let source else { return try contents() }
+            let settings: TLS?
+            do { settings = try source() } catch { throw ZooKeeperError(.badArguments, "\(error)") }
+            return try settings?.contents()
         }
 
         /// Reads the certificates and the key.

@@ -5,6 +5,7 @@
 // connects to another ensemble, that ensemble ends the session and executes none of its requests.
 
 package import AviaryClient
+package import ServerProbes
 
 /// Opens sessions, and returns only those that the ensemble's own servers have granted.
 package final class VerifiedSession {
@@ -39,7 +40,7 @@ package final class VerifiedSession {
             chosen.servers = OwnAddresses(folder).withoutForeign(chosen.servers)
         }
         guard !chosen.servers.isEmpty else { throw ZooKeeperError(.connectionLoss) }
-        let client = ZooKeeperClient(chosen, timeout: 6000)
+        let client = try access.security.client(chosen)
         self.client = client
         if let credential = access.credential {
             try await client.addAuth(
@@ -62,6 +63,7 @@ package struct EnsembleAccess: Sendable {
     let credential: OperatorCredential?
     /// Nil if another tool has started the servers.
     let folder: EnsembleFolder?
+    package var security = ClientSecurity.ofEnvironment
 
     package init(
         _ addresses: ConnectString, _ credential: OperatorCredential?, of folder: EnsembleFolder?

@@ -47,7 +47,9 @@ package struct AskedServer {
     /// container.
     var adminPlace: ProbeAddress? {
         guard pid != nil, let files, files.host.clientHost == nil else { return nil }
-        return files.server.ports.admin.map { ProbeAddress(host: place.host, port: $0) }
+        return files.server.ports.admin.map {
+            ProbeAddress(host: place.host, port: $0, security: place.security)
+        }
     }
 
     /// Whether this answer to `conf` comes from the server itself.
@@ -87,7 +89,7 @@ package struct ServerAnswer {
         let more = FourLetterClient.ask(
             places.flatMap { place in
                 ["mntr", "conf"].map {
-                    FourLetterClient.Question(word: $0, host: place.host, port: place.port)
+                    FourLetterClient.Question($0, at: place)
                 }
             })
         for (place, (index, summary)) in answered.enumerated() {

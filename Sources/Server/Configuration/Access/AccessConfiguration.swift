@@ -33,6 +33,8 @@ package struct AccessConfiguration: Equatable, Sendable {
     package var enforcedSchemes: [String] = []
     /// Whether every client must log in with SASL (`sessionRequireClientSASLAuth`).
     package var requiresLogin = false
+    /// Whether a super user needs no credential of the required schemes (`aviary.admitSuperUser`).
+    package var admitsSuperUser = false
     /// The names that a client may give for this ensemble (`ensembleAuthName`); an empty list
     /// accepts every name.
     package var ensembleNames: [String] = []

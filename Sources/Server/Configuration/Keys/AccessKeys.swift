@@ -28,6 +28,7 @@ extension ConfigurationKey {
         .lenientFlag("enforce.auth.enabled", \.access.enforced),
         .lenientFlag("sessionRequireClientSASLAuth", \.access.requiresLogin),
         .lenientFlag("allowSaslFailedClients", \.access.allowsFailedLogins),
+        .flag("aviary.admitSuperUser", \.access.admitsSuperUser),
         .flag("quorum.auth.enableSasl", \.quorumLogin.isEnabled),
         .flag("quorum.auth.learnerRequireSasl", \.quorumLogin.logsIn),
         .flag("quorum.auth.serverRequireSasl", \.quorumLogin.isDemanded),

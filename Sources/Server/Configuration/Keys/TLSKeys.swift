@@ -55,6 +55,14 @@ package struct TLSSettings: Equatable, Sendable {
     package init() {}
 }
 
+/// What a client port with TLS does with clients that have none.
+package enum PlainClients: String, Sendable {
+    case allow
+    /// The server serves them, and names them in `mntr`.
+    case report
+    case refuse
+}
+
 extension ConfigurationKey {
     /// Ports with TLS; the keys that begin with `ssl.` are a family of their own.
     static let ofTLS: [ConfigurationKey] = [
@@ -63,6 +71,14 @@ extension ConfigurationKey {
         },
         .text("secureClientPortAddress", \.secureClientPortAddress, .file),
         .lenientFlag("client.portUnification", \.isClientPortUnified),
+        ConfigurationKey("aviary.plainClients") { parser, entry in
+            let value = entry.value.trimmed
+            guard let choice = PlainClients(rawValue: value.lowercased()) else {
+                return parser.error(
+                    "\(entry.key)=\(value): it must be allow, report or refuse", entry)
+            }
+            parser.configuration.plainClients = choice
+        },
         .lenientFlag("client.certReload", \.tls.reloads),
         .lenientFlag("sslQuorumReloadCertFiles", \.quorumTLS.reloads, .fileOrProperty),
         .lenientFlag("sslQuorum", \.usesQuorumTLS, .fileOrProperty),

@@ -25,7 +25,10 @@ struct AccessControl {
         digestAlgorithm = settings.digestAlgorithm
         superDigest = settings.superDigest.map { ByteString($0) }
         providers = settings.providers
-        schemesRequired = settings.schemesRequired.map { ByteString($0) }
+        let isSuperAdmitted = settings.admitsSuperUser && !settings.schemesRequired.isEmpty
+        schemesRequired = (settings.schemesRequired + (isSuperAdmitted ? ["super"] : [])).map {
+            ByteString($0)
+        }
         certificateSuperUser = settings.certificateSuperUser.map { ByteString($0) }
     }
 

@@ -24,6 +24,8 @@ package struct AccessSettings: Sendable {
     ///
     /// An empty list requires none.
     package var schemesRequired: [String] = []
+    /// Whether a super user needs no credential of these schemes.
+    package var admitsSuperUser = false
     /// The names that a client may give for this ensemble (`ensembleAuthName`); an empty list
     /// accepts every name.
     package var ensembleNames: [String] = []
@@ -42,6 +44,7 @@ package struct AccessSettings: Sendable {
         certificateSuperUser = configuration.certificateSuperUser
         allowsFailedLogins = configuration.allowsFailedLogins
         schemesRequired = configuration.schemesRequired
+        admitsSuperUser = configuration.admitsSuperUser
         ensembleNames = configuration.ensembleNames
     }
 }

@@ -11,7 +11,7 @@ extension ServerReport {
             MetricSample("version", .text(settings.description.version)),
             MetricSample("server_state", .text(modeName)),
         ] + adminSamples + peerSamples + gaugeSamples + metrics.samples + quotaSamples
-            + tracingSamples
+            + tracingSamples + plainClientSamples
             + settings.description.processFigures().map {
                 MetricSample($0.key, .decimal($0.value))
             } + leaderSamples
@@ -20,6 +20,20 @@ extension ServerReport {
     /// The port at which other servers ask for their part of the console.
     private var adminSamples: [MetricSample] {
         adminPort.map { [MetricSample("admin_port", .text("\($0)"))] } ?? []
+    }
+
+    /// The sessions with and without TLS, and the addresses of the first ten without it.
+    private var plainClientSamples: [MetricSample] {
+        guard settings.description.reportsPlainClients else { return [] }
+        let all = clients.sorted.filter { $0.session != .none }
+        let plain = all.filter { !$0.isSecure }
+        let names = plain.prefix(10).map { "\(AddressCredential.text(of: $0.address)):\($0.port)" }
+        return [
+            MetricSample("tls_sessions", .gauge(Int64(all.count - plain.count))),
+            MetricSample("plain_sessions", .gauge(Int64(plain.count))),
+            MetricSample(
+                "plain_clients", .text(names.isEmpty ? "none" : names.joined(separator: ","))),
+        ]
     }
 
     private var peerSamples: [MetricSample] {

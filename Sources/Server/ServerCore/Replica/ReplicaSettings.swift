@@ -136,6 +136,8 @@ package struct ServerDescription: Sendable {
     package var clientPort: Int32 = -1
     /// The client port for TLS; -1 if there is none.
     package var secureClientPort: Int32 = -1
+    /// Whether `mntr` names the clients without TLS.
+    package var reportsPlainClients = false
     /// The backlog of the client port (`clientPortListenBacklog`); -1 if it is not set.
     package var clientPortListenBacklog: Int32 = -1
     /// The absolute path of the snapshots, with `version-2`.

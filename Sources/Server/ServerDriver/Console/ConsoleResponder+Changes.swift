@@ -65,7 +65,10 @@ extension ConsoleResponder {
                     + "znodes.")
         }
         let server = ServerAddress(host: place.host, port: place.port)
-        let client = ZooKeeperClient(ConnectString(servers: [server]), timeout: 10_000)
+        let client: ZooKeeperClient
+        do {
+            client = try place.security.client(ConnectString(servers: [server]), timeout: 10_000)
+        } catch { throw ConsoleRefusal(503, error.message) }
         var failure: ZooKeeperError?
         var isSignedIn = false
         do throws(ZooKeeperError) {
@@ -91,7 +94,7 @@ extension ConsoleResponder {
 }
 
 extension ConsoleResponder {
-    /// Returns the client port of this server without TLS; a change of the configuration can move it.
+    /// Returns the client port of this server; a change of the configuration can move it.
     private func clientPlace(_ own: Member?) -> ProbeAddress? {
         guard var place = settings.clientPlace, let client = own?.client else {
             return settings.clientPlace

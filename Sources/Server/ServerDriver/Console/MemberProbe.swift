@@ -11,6 +11,8 @@ import ServerProbes
 struct PartSettings: Sendable {
     /// The certificates if the AdminServers of the ensemble use TLS; nil if they do not.
     var tls: TLSContext?
+    /// The certificates if the client ports accept only TLS; nil if they do not.
+    var clientTLS: TLSContext?
     /// Whether the ensemble encrypts the traffic between its servers.
     ///
     /// Then ids and passwords may not leave this machine without TLS.
@@ -126,7 +128,11 @@ struct MemberProbe: Sendable {
     }
 
     private func word(_ word: String, on loop: any EventLoop) -> EventLoopFuture<String> {
-        WordFetch(word: word, host: place.host, port: place.port).send(on: loop)
+        var fetch = WordFetch(word: word, host: place.host, port: place.port)
+        if let tls = settings.clientTLS {
+            fetch.secure = { try tls.dialing(place.host, $0, CertificateRefusal()) }
+        }
+        return fetch.send(on: loop)
     }
 
     /// Asks a server of ours.

@@ -11,7 +11,10 @@ extension RunningServer {
     static func clientTLS(
         _ configuration: ServerConfiguration, in fileSystem: any FileSystem
     ) throws(TLSProblem) -> TLSContext? {
-        guard configuration.secureClientPort != nil || configuration.isClientPortUnified else {
+        guard
+            configuration.secureClientPort != nil || configuration.isClientPortUnified
+                || configuration.plainClients == .refuse
+        else {
             return nil
         }
         return try TLSContext(configuration.tls, prefix: "ssl.", in: fileSystem)
@@ -55,8 +58,9 @@ extension RunningServer {
         var plain: ClientPort?, secure: ClientPort?
         // A server that has only a TLS port accepts no plain connections.
         if let number = files.plainPort {
-            let isUnified = configuration.isClientPortUnified
-            let kind = clientTLS.flatMap { isUnified ? ClientPortKind.unified($0) : nil } ?? .plain
+            var kind = ClientPortKind.plain
+            if let clientTLS, configuration.isClientPortUnified { kind = .unified(clientTLS) }
+            if let clientTLS, configuration.plainClients == .refuse { kind = .secure(clientTLS) }
             let port = ClientPort(
                 listener(host, kind), address: configuration.clientPortAddress,
                 port: number, inherited)
@@ -82,10 +86,21 @@ extension RunningServer {
     }
 
     /// Reloads the certificates when their files change.
+    ///
+    /// One timer serves all ports, the one between servers last. So a server that shows a new
+    /// certificate to a client has also loaded it, and its CAs, for the other servers.
     func watch(_ context: TLSContext, _ whose: String, _ loop: any EventLoop) {
         guard context.settings.reloads else { return }
-        let serverLog = serverLog
+        watchedTLS.insert((context, whose), at: 0)
+        guard watchedTLS.count == 1 else { return }
+        let this = NIOLoopBound(self, eventLoop: loop)
         loop.scheduleRepeatedTask(initialDelay: .seconds(2), delay: .seconds(2)) { _ in
+            this.value.reloadCertificates()
+        }
+    }
+
+    private func reloadCertificates() {
+        for (context, whose) in watchedTLS {
             switch context.reloadIfChanged() {
             case .success(false): break
             case .success(true):

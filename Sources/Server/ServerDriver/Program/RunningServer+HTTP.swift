@@ -40,7 +40,9 @@ extension RunningServer {
         settings.clientPlace = files.plainPort.map { port in
             let address = configuration.clientPortAddress ?? "0.0.0.0"
             let isWildcard = HostName.isWildcard(address)
-            return ProbeAddress(host: isWildcard ? "127.0.0.1" : address, port: Int(port))
+            return ProbeAddress(
+                host: isWildcard ? "127.0.0.1" : address, port: Int(port),
+                security: ClientSecurity(beside: configuration, in: fileSystem))
         }
         settings.trustsForwardedFor = configuration.admin.trustsForwardedFor
         settings.trustsOwnAddress = ConsoleGuard.trustsOwnAddress(
@@ -49,6 +51,7 @@ extension RunningServer {
         settings.parts = PartSettings(
             tls: adminSecurity?.context, isProtected: peerSecurity?.dials ?? false,
             port: configuration.admin.port)
+        if configuration.plainClients == .refuse { settings.parts.clientTLS = clientTLS }
         settings.parts.mark = configuration.ensemble.map { mark in
             let digest = SHA256.hash(data: Array(mark.utf8)).prefix(8)
             return String(digest.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 16)

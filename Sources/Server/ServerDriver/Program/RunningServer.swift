@@ -31,6 +31,8 @@ final class RunningServer {
     let peerSecurity: PeerSecurity?
     /// TLS for administrators; nil if there is none.
     let adminSecurity: PeerSecurity?
+    /// The certificates that the server reloads, with their name for the log.
+    var watchedTLS: [(context: TLSContext, whose: String)] = []
 
     init(
         _ files: ServerFiles, _ directories: DataDirectories, _ fileSystem: any FileSystem,

@@ -1,0 +1,92 @@
+package import AviaryClient
+import Certificates
+package import Configuration
+package import NIOSSL
+package import Storage
+import SystemCalls
+
+/// The TLS and the login with which one of Aviary's own commands connects to a server.
+package struct ClientSecurity: Sendable {
+    /// The environment variable with the properties file for servers that Aviary has not started.
+    package static let variable = "AVIARY_CLIENT_CONFIGURATION"
+    /// No TLS and no login.
+    package static let plain = ClientSecurity()
+
+    /// Returns the settings for the next connection; nil if it has no TLS.
+    ///
+    /// Certificates change while a command runs, and an ensemble can get TLS meanwhile.
+    let tls: (@Sendable () throws -> TLSConfiguration?)?
+    /// The login with SASL.
+    package var login: ZooKeeperClient.Login?
+    /// A `user:password` of the scheme `digest` for each session.
+    package var password: String?
+
+    package init(tls: (@Sendable () throws -> TLSConfiguration?)? = nil) { self.tls = tls }
+
+    /// Creates the settings of a client beside a server; if it needs TLS, it uses the server's files.
+    ///
+    /// A certificate seldom names the loopback address, so this client checks only the issuer.
+    package init(beside server: ServerConfiguration, in fileSystem: any FileSystem) {
+        let hasOnlyTLSPort = server.clientPort == nil && server.secureClientPort != nil
+        guard server.plainClients == .refuse || hasOnlyTLSPort else { self = .plain; return }
+        var settings = server.tls
+        settings.verifiesHost = false
+        self.init { [settings] in
+            try ClientTLS.configuration(settings, prefix: "ssl.", in: fileSystem)
+        }
+    }
+
+    /// Reads a properties file as Java clients have it, and the files that it names.
+    package init(file: String, in fileSystem: any FileSystem) throws {
+        func text(_ path: String) throws -> String {
+            guard let bytes = try AtomicFile.read(path, in: fileSystem) else {
+                throw StorageError(.notFound, "there is no such file", path: path)
+            }
+            return FileText.decode(bytes)
+        }
+        let client = try ClientConfiguration(try text(file), file: file)
+        self.init {
+            guard client.usesTLS else { return nil }
+            return try ClientTLS.configuration(client.tls, prefix: "zookeeper.ssl.", in: fileSystem)
+        }
+        _ = try configuration()
+        guard let path = client.loginFile, client.logsIn else { return }
+        login = try LoginFile(try text(path), file: path, properties: client.properties)
+            .credentials(of: client.loginSection, file: path)
+            .map { ZooKeeperClient.Login(user: $0.user, password: $0.password) }
+    }
+
+    /// The file that the environment names; nil if it names none.
+    package static var fileOfEnvironment: String? {
+        ProcessEnvironment[variable].flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// The settings in that file; if they are wrong, every connection fails.
+    package static let ofEnvironment: ClientSecurity = {
+        guard let file = fileOfEnvironment else { return .plain }
+        do { return try ClientSecurity(file: file, in: POSIXFileSystem()) } catch {
+            return ClientSecurity { throw error }
+        }
+    }()
+
+    /// Returns the TLS settings at this time; nil without TLS.
+    package func configuration() throws -> TLSConfiguration? { try tls?() }
+
+    /// Adds these settings to the options of a client, where those have none.
+    package func complete(_ options: inout ZooKeeperClient.Options) {
+        options.login = options.login ?? login
+        if options.login == nil, options.tls == nil { options.password = password }
+        guard options.tls == nil, let tls else { return }
+        options.tls = ZooKeeperClient.TLS(source: { try tls().map { ZooKeeperClient.TLS($0) } })
+    }
+
+    /// Creates a client that starts to connect at once; the `timeout` is in milliseconds.
+    package func client(
+        _ addresses: ConnectString, timeout: Int32 = 6000
+    ) throws(ZooKeeperError) -> ZooKeeperClient {
+        var options = ZooKeeperClient.Options()
+        options.sessionTimeout = .milliseconds(timeout)
+        complete(&options)
+        return try ZooKeeperClient(addresses, options: options)
+    }
+}
