@@ -187,9 +187,9 @@ let package = Package(
         module(
             "Launcher/Ensembles",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan",
-                "Formats", "Messages", "ServerCore", "ServerHosts", "ServerProbes", "Specs",
-                "Storage", "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
+                "EnsemblePlan", "Formats", "Messages", "ServerCore", "ServerHosts", "ServerProbes",
+                "Specs", "Storage", "SystemCalls",
             ]),
         // The runtimes that the reconciler drives
         module(
@@ -280,9 +280,9 @@ let package = Package(
         module(
             "Operations/EnsembleDoctor",
             [
-                "AviaryClient", "AviaryRecords", "Backups", "Configuration", "Ensembles", "Formats",
-                "Messages", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
-                "SystemCalls",
+                "AviaryClient", "AviaryRecords", "Backups", "Configuration", "EnsemblePlan",
+                "Ensembles", "Formats", "Messages", "ServerDriver", "ServerHosts", "ServerProbes",
+                "Specs", "Storage", "SystemCalls",
             ]),
         // Finds the console of an ensemble, relays a port to it, and opens it in a browser
         module(
@@ -299,17 +299,18 @@ let package = Package(
             "CommandLine/InteractiveShell",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "Storage", "SystemCalls",
+                "Formats", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "ServerProbes",
+                "Storage", "SystemCalls",
             ]),
         // The subcommands of the program
         module(
             "CommandLine/Commands",
             [
                 "ArgumentParser", "AviaryClient", "AviaryRecipes", "AviaryRecords", "Backups",
-                "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory", "EnsembleDoctor",
-                "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults", "Formats",
-                "GuardedCommands", "InteractiveShell", "Kubernetes", "Manifests", "Messages",
-                "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
+                "Certificates", "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory",
+                "EnsembleDoctor", "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults",
+                "Formats", "GuardedCommands", "InteractiveShell", "Kubernetes", "Manifests",
+                "Messages", "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
                 "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover",
                 "TreeFiles",
             ]),
@@ -398,9 +399,9 @@ let package = Package(
         tests(
             "Launcher/LauncherTests",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Ensembles",
-                "Formats", "Messages", "Reconciler", "Runtimes", "ServerHosts", "ServerProbes",
-                "Specs", "Storage", "SystemCalls",
+                "AviaryJute", "AviaryRecords", "Certificates", "Configuration", "EnsemblePlan",
+                "Ensembles", "Formats", "Messages", "Reconciler", "Runtimes", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         tests(
             "Operations/BackupsTests",

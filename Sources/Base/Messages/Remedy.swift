@@ -7,6 +7,9 @@ package struct Remedy: Hashable, Sendable {
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start
         case status, stop, takeover, test, top, tree, up, use, wait, watch
         case leaderMove = "leader move"
+        case tlsClient = "tls client"
+        case tlsRenew = "tls renew"
+        case tlsReplaceCA = "tls replace-ca"
     }
 
     package var subcommand: Subcommand

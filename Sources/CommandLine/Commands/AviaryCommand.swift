@@ -5,6 +5,7 @@ import Formats
 import GuardedCommands
 import Messages
 import ServerDriver
+import ServerProbes
 import SystemCalls
 
 /// The `aviary` program, with one subcommand for each command.
@@ -50,7 +51,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                 subcommands: [
                     PlanCommand.self, ApplyCommand.self, AddCommand.self, RemoveCommand.self,
                     ReplaceCommand.self, ScaleCommand.self, RollCommand.self,
-                    LeaderCommand.self, TakeoverCommand.self,
+                    LeaderCommand.self, TakeoverCommand.self, TLSCommand.self,
                 ]),
             CommandGroup(
                 name: "Back up and recover",
@@ -120,6 +121,14 @@ package struct AviaryCommand: AsyncParsableCommand {
         {
             Program.note("aviary: " ++ complaint)
             exit(withError: ExitCode(ExitStatus.misused.rawValue))
+        }
+        if words.first != "server" {
+            do { _ = try ClientSecurity.ofEnvironment.configuration() } catch {
+                Program.note(
+                    "aviary: \(ClientSecurity.variable): \(LauncherError(describing: error))"
+                        as Message)
+                exit(withError: ExitCode(ExitStatus.misused.rawValue))
+            }
         }
         await run(words)
     }
@@ -195,7 +204,8 @@ package struct AviaryCommand: AsyncParsableCommand {
         "delete": "down --purge", "destroy": "down --purge", "rm": "down --purge",
         "shell": "cli", "connect": "cli", "select": "use", "switch": "use", "validate": "check",
         "upgrade": "roll", "update": "apply", "unpause": "resume", "continue": "resume",
-        "migrate": "takeover", "dashboard": "console", "ui": "console", "web": "console",
+        "migrate": "takeover", "cert": "tls", "certs": "tls", "ssl": "tls", "dashboard": "console",
+        "ui": "console", "web": "console",
     ]
 
     /// Returns the command for a synonym, a command with the same letters in another order, or the

@@ -1,5 +1,6 @@
 import AviaryClient
 import AviaryRecords
+package import ServerProbes
 
 /// The ZooKeeper shell: it runs one command, or commands that a user types.
 package enum Shell {
@@ -12,14 +13,27 @@ package enum Shell {
     ///
     /// The exit code is 0 for success, 1 for a failed command, 64 for wrong usage, 69 if no server
     /// could be reached, and 127 for an unknown command.
-    package static func run(arguments: [String], version: String) async -> Int32 {
+    ///
+    /// `security` counts where the arguments and the Java options have no TLS or no login.
+    package static func run(
+        arguments: [String], version: String, security: ClientSecurity = .ofEnvironment
+    ) async -> Int32 {
         await run(
             arguments: arguments, version: version, console: StandardConsole(),
             input: StandardInput(),
             findTLS: { servers in
                 // A client with TLS knows itself why it reaches no server.
-                usesTLS(arguments) ? nil : await TLSProbe.firstServer(servers)
-            }, dial: dial)
+                usesTLS(arguments) || (try? security.configuration()) != nil
+                    ? nil : await TLSProbe.firstServer(servers)
+            },
+            dial: { options, console, servers, onEvent throws(CommandFailure) in
+                // The command `connect` can lead to servers that must not get the password.
+                let isFirst =
+                    (try? ConnectString(options.servers ?? "localhost:2181"))?.servers
+                    == servers.servers
+                return try dial(
+                    options, console, servers, isFirst ? security : .ofEnvironment, onEvent)
+            })
     }
 
     /// Whether the arguments or the environment ask for connections with TLS.
@@ -30,7 +44,7 @@ package enum Shell {
     /// Starts a session with a real client.
     private static func dial(
         _ options: ShellOptions, _ console: any Console, _ servers: ConnectString,
-        _ onEvent: @escaping ShellState.EventSink
+        _ security: ClientSecurity, _ onEvent: @escaping ShellState.EventSink
     ) throws(CommandFailure) -> any ShellSession {
         let settings = try ConnectionSettings(options)
         settings.warnings.forEach(console.message)
@@ -39,6 +53,7 @@ package enum Shell {
         client.allowsReadOnly = options.isReadOnlyAllowed
         client.tls = settings.tls
         client.login = settings.login
+        security.complete(&client)
         do throws(ZooKeeperError) {
             return try ZooKeeperClient(servers, options: client, onEvent: onEvent)
         } catch {

@@ -1,3 +1,5 @@
+import Formats
+
 /// The options of `aviary cli`, which come before the command.
 struct ShellOptions: Equatable {
     /// The connect string from `-server`.

@@ -44,10 +44,14 @@ package struct ChangePlan: Equatable, Sendable {
         guard let committed = view.committed, view.leader != nil else { return nil }
         var plan = ChangePlan(
             madeFor: committed.version, leader: view.leader, entries: [], obstacle: nil)
-        var view = view
+        var (view, rounds) = (view, goal.laterRounds[...])
         while plan.entries.count < stepCountMax {
             switch ChangePlanner.decide(view, goal) {
-            case .done: return plan
+            case .done:
+                guard let round = rounds.popFirst() else { return plan }
+                for place in view.servers.indices {
+                    (view.servers[place].isCurrent, view.servers[place].pending) = (false, [round])
+                }
             case .blocked(let reason, let advice):
                 plan.obstacle = Obstacle(reason: reason, advice: advice)
                 return plan

@@ -30,7 +30,7 @@ package enum RefusedLogin {
     /// What has happened, for the middle of a sentence.
     package static let reason =
         "the servers refuse aviary's login, which is a digest password (see "
-        + "sessionRequireClientSASLAuth, enforce.auth.schemes and "
+        + "sessionRequireClientSASLAuth, enforce.auth.schemes, aviary.admitSuperUser and "
         + "DigestAuthenticationProvider.enabled in their settings)"
     /// The command that helps, for an ensemble that aviary has started.
     package static let advice: Message =

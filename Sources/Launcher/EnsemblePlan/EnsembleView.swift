@@ -52,6 +52,9 @@ package struct ObservedServer: Equatable, Sendable {
     /// The zoo.cfg key for the digest of the operator's credential.
     package static let operatorDigestKey = "DigestAuthenticationProvider.superDigest"
 
+    /// The zoo.cfg key by which that credential is enough, whatever logins a server requires.
+    package static let admissionKey = "aviary.admitSuperUser"
+
     /// Whether the server does not know the digest of the operator's credential yet.
     package var isOperatorUnknown: Bool {
         pending.contains { $0.key == ObservedServer.operatorDigestKey && $0.new != nil }
@@ -59,7 +62,9 @@ package struct ObservedServer: Equatable, Sendable {
 
     /// Whether a restart changes the logins that the server accepts or requires.
     package var changesLogins: Bool {
-        pending.contains { $0.key.lowercased().contains("auth") }
+        pending.contains {
+            $0.key.lowercased().contains("auth") || $0.key == ObservedServer.admissionKey
+        }
     }
     package init(
         id: ServerID, isRunning: Bool, mode: Mode? = nil, lag: Int? = nil, isSynced: Bool = false,
@@ -173,6 +178,8 @@ package struct ChangeGoal: Equatable, Sendable {
     package var handsOver = true
     /// The client ports of new servers until the ports in `members` are free.
     package var interimClientPorts: [ServerID: UInt16] = [:]
+    /// The changes that follow the present one, each with a rolling restart of its own.
+    package var laterRounds: [SettingChange] = []
     package init(members: Membership, isOutageAccepted: Bool = false) {
         self.members = members
         self.isOutageAccepted = isOutageAccepted

@@ -6,6 +6,8 @@ package struct ChangeSettings {
     package var timeout = 60.0
     /// Allows steps that interrupt service for clients while they last.
     package var isOutageAccepted = false
+    /// Lets the servers refuse plain connections although clients still use them.
+    package var dropsPlainClients = false
     /// Unrecorded members that may be removed; nil if a spec lists all members that stay.
     package var unrecordedLeaving: [Int]? = []
     /// Called often; when it returns true, the change ends after its current step.

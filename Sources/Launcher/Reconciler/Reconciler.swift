@@ -69,9 +69,15 @@ package final class Reconciler {
         let view = await observe()
         try await store.record(view)
         try checkAccess(view)
-        let decision = ChangePlanner.decide(view, runtime.adapted(goal, to: view))
-        if isInterrupted, decision != .done { throw ChangeFailure.interrupted }
+        let adapted = runtime.adapted(goal, to: view)
+        let decision = ChangePlanner.decide(view, adapted)
+        let isLastRound = adapted.laterRounds.isEmpty
+        if isInterrupted, decision != .done || !isLastRound { throw ChangeFailure.interrupted }
         switch decision {
+        case .done where !isLastRound:
+            guard try await runtime.beginNextRound() else { return .again(afterMilliseconds: 100) }
+            (handOverCount, startCounts, repeated) = (0, [:], nil)
+            return .again(afterMilliseconds: 0)
         case .done:
             try await finish(view)
             return .done(version: view.committed?.version ?? 0)

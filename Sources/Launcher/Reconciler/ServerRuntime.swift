@@ -31,6 +31,16 @@ package protocol ServerRuntime: AnyObject {
     ///
     /// - Returns: Nil if the runtime cannot do that, or if the settings cannot be the reason.
     func rollBack(_ id: ServerID) async -> RollBack?
+
+    /// Makes the first of the goal's later rounds the present one, because all servers are up to date.
+    ///
+    /// - Returns: False if the next pass must ask again.
+    func beginNextRound() async throws -> Bool
+}
+
+extension ServerRuntime {
+    /// A runtime that adds no later rounds to its goal is never asked.
+    package func beginNextRound() -> Bool { false }
 }
 
 /// What a runtime has done about a step.

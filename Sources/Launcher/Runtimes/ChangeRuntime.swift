@@ -42,7 +42,9 @@ package enum ChangeTarget {
         switch self {
         case .hosted(let folder, let binary, let lock):
             let store = try FolderStore(folder, to: desired, holding: lock, tell: tell)
-            return try HostedRuntime(store, binary: binary)
+            let runtime = try HostedRuntime(store, binary: binary)
+            runtime.dropsPlainClients = settings.dropsPlainClients
+            return runtime
         case .external(let authentication, let roll):
             roll?.prepare(settings)
             return try ExternalRuntime(

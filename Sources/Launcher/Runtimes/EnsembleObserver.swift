@@ -39,6 +39,7 @@ struct EnsembleObserver {
         }
         for member in committed?.members ?? [] {
             places[Int(member.id.rawValue), default: Place(member)].adopt(member)
+            places[member.id.number]?.place.security = folder.security
         }
         let all = places.sorted { $0.key < $1.key }.map { $0.value }
         let pids = all.map { $0.files.flatMap { ServerProcess($0).pid } }
@@ -94,7 +95,7 @@ extension EnsembleObserver {
 
         init(_ files: ServerFolder) {
             id = files.server.id
-            place = ProbeAddress(host: files.clientHost, port: files.server.ports.client)
+            place = files.clientPlace
             self.files = files
         }
 

@@ -1,4 +1,5 @@
 internal import Configuration
+import EnsemblePlan
 internal import ServerHosts
 package import Specs
 
@@ -6,14 +7,11 @@ extension EnsembleSpec {
     /// The key with which every server would refuse the launcher's login; nil if a server accepts it.
     package var keyThatLocksLauncherOut: String? {
         let keys = ServerFolder.all(of: self, in: "/").map { folder -> String? in
-            let access = ServerConfiguration.parse(folder.configurationText, file: "zoo.cfg")
-                .configuration.access
-            if access.requiresLogin { return "sessionRequireClientSASLAuth" }
-            if !access.digestEnabled { return "DigestAuthenticationProvider.enabled" }
-            // Every client has a credential of the scheme ip.
-            let schemes = access.schemesRequired
-            let isAdmitted = schemes.isEmpty || schemes.contains("digest") || schemes.contains("ip")
-            return isAdmitted ? nil : "enforce.auth.schemes"
+            let (settings, key) = (folder.settings, ObservedServer.admissionKey)
+            if !settings.access.digestEnabled { return "DigestAuthenticationProvider.enabled" }
+            let isRefused =
+                settings.entries.contains { $0.key == key } && !settings.access.admitsSuperUser
+            return isRefused && folder.requiresOtherLogin ? key : nil
         }
         return keys.contains(nil) ? nil : keys.first ?? nil
     }

@@ -7,6 +7,7 @@ import Messages
 import Reconciler
 import ServerHosts
 import Specs
+import SystemCalls
 
 /// The store of an ensemble that the launcher runs.
 final class FolderStore: EnsembleStore {
@@ -16,6 +17,8 @@ final class FolderStore: EnsembleStore {
     /// The servers that have files, with their addresses from the committed configuration.
     private(set) var record: EnsembleSpec
     let interim: InterimPorts
+    private(set) var rounds: TLSRounds
+    private var nextRenewal = 0.0
     private var lock: HeldChangeLock?
     /// Whether the desired spec is saved in the folder, and the desired spec that was saved before.
     private var isRecorded = false
@@ -53,7 +56,28 @@ final class FolderStore: EnsembleStore {
         }
         self.record = record.reached(like: desired)
         interim = InterimPorts(from: record, to: desired) { !MachineProbe.isTaken($0) }
+        let servers =
+            (record.tls ?? desired.tls) == nil
+            ? [] : ServerFolder.all(of: self.record, in: folder.path)
+        let running = servers.filter { ServerProcess($0).pid != nil }.map(\.startedStage)
+        rounds = try TLSRounds(from: record, to: desired, running: Set(running))
     }
+
+    /// The desired spec as far as the servers can have it now.
+    var reachable: EnsembleSpec { rounds.present(interim.reachable(beside: record)) }
+
+    private var keeper: CertificateKeeper { CertificateKeeper(folder, tell: tell) }
+
+    /// Records that all servers have the settings of the present round.
+    func endRound() throws {
+        try saveDesired()
+        let reached = record.adoptingSettings(of: reachable)
+        guard reached != record else { return }
+        record = reached
+        try folder.save(record)
+    }
+
+    func beginNextRound() { rounds.beginNext() }
 
     /// Takes the lock; no other change can begin until `end`.
     func begin() throws {
@@ -63,9 +87,11 @@ final class FolderStore: EnsembleStore {
             if let now = try folder.load() { record = now.reached(like: desired) }
         }
         try folder.requireRecovered()
+        try keeper.renew()
     }
 
     func saveDesired() throws {
+        guard !isRecorded else { return }
         before = try folder.loadWanted()
         try replaceCredential()
         try folder.saveWanted(desired)
@@ -111,6 +137,7 @@ final class FolderStore: EnsembleStore {
     func finish() throws {
         try folder.save(desired)
         try folder.forgetWanted()
+        try keeper.renew()
     }
 
     /// Changes the servers of the record, and saves it.
@@ -136,6 +163,11 @@ final class FolderStore: EnsembleStore {
                 "another command has given up the change of \(folder.name): "
                     ++ "\(folder.path)/wanted is gone. Type: "
                     ++ "\(run: .plan, folder.specFile ?? "SPEC")")
+        }
+        if MonotonicClock.seconds() >= nextRenewal {
+            nextRenewal = MonotonicClock.seconds() + keeper.interval
+            // The end of the change reports a failure.
+            _ = try? keeper.tend()
         }
         guard let committed = view.committed else { return }
         try folder.markBegun()

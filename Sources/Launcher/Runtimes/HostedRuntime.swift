@@ -7,6 +7,7 @@ import Ensembles
 import Messages
 import Reconciler
 import ServerHosts
+import ServerProbes
 import Specs
 import Storage
 import SystemCalls
@@ -16,6 +17,10 @@ final class HostedRuntime: ChangeRuntime {
     let store: FolderStore
     let access: EnsembleAccess
     private let binary: String
+    /// Whether the servers may shut out clients that still connect without TLS.
+    var dropsPlainClients = false
+    /// Until when the count of such clients waits for sessions without a connection.
+    private var countDeadline: Double?
 
     var folder: EnsembleFolder { store.folder }
     private var record: EnsembleSpec { store.record }
@@ -48,19 +53,47 @@ final class HostedRuntime: ChangeRuntime {
     func observe(committed: Membership?) -> EnsembleView {
         ProcessEnding.reap()
         return EnsembleObserver(folder: folder).observe(
-            record: record, desired: store.interim.reachable(beside: record), committed: committed)
+            record: record, desired: store.reachable, committed: committed)
     }
 
     func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
         var goal = goal
         goal.interimClientPorts = store.interim.clientPorts
+        goal.laterRounds = store.rounds.later
         return goal
+    }
+
+    func beginNextRound() throws -> Bool {
+        try store.endRound()
+        guard try !store.rounds.closesNext || mayShutOutPlainClients() else { return false }
+        store.beginNextRound()
+        return true
+    }
+
+    /// Names the clients without TLS; returns false while clients are still connecting.
+    private func mayShutOutPlainClients() throws -> Bool {
+        let running = try ensemble().servers.filter { ServerProcess($0).pid != nil }
+        let clients = PlainClientCount(
+            ProbeAddress.ask("mntr", running.map(\.clientPlace)).map(ServerFigures.init))
+        let deadline = countDeadline ?? MonotonicClock.seconds() + 15
+        countDeadline = deadline
+        guard clients.isComplete || MonotonicClock.seconds() > deadline else { return false }
+        guard let warning = clients.warning else { return true }
+        guard dropsPlainClients else {
+            let command: Message = record.hasOwnCA ? " (\(run: .tlsClient, "NAME"))" : ""
+            throw LauncherError(
+                "\(warning). The servers accept clients with and without TLS now, at the same port. Give "
+                    ++ "each client a certificate\(command), then type: \(run: .apply). To shut them out: "
+                    ++ "\(run: .apply, "--drop-plain-clients")")
+        }
+        store.tell("\(warning). The last round shuts them out")
+        return true
     }
 
     /// The ensemble with its present files and processes, and with the desired settings.
     func ensemble() throws -> ManagedEnsemble {
         var ensemble = try ManagedEnsemble(record, in: folder, binary: binary)
-        ensemble.spec = record.adoptingSettings(of: store.interim.reachable(beside: record))
+        ensemble.spec = record.adoptingSettings(of: store.reachable)
         return ensemble
     }
 

@@ -10,7 +10,22 @@ package final class SupervisedEnsemble: SupervisedServers {
     /// The ensemble, with the servers of the last observation.
     package private(set) var ensemble: ManagedEnsemble
 
+    private var nextRenewal = 0.0
+    private var lastFailure: Message?
+
     package init(_ ensemble: ManagedEnsemble) { self.ensemble = ensemble }
+
+    /// Renews the certificates of `tls: auto` that are due, and tells each failure once.
+    package func renewCertificates(tell: @escaping (Message) -> Void) {
+        guard MonotonicClock.seconds() >= nextRenewal else { return }
+        let keeper = CertificateKeeper(ensemble.folder, tell: tell)
+        var failure: Message?
+        do { try keeper.tend() } catch { failure = LauncherError(describing: error).message }
+        if let failure, failure != lastFailure {
+            tell("certificates cannot be renewed: \(failure)")
+        }
+        (lastFailure, nextRenewal) = (failure, MonotonicClock.seconds() + keeper.interval)
+    }
 
     package var isChanging: Bool { ensemble.isChanging }
 

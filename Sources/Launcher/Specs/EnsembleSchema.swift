@@ -88,6 +88,46 @@ package enum EnsembleSchema {
               "maximum": 64780,
               "description": "The first port; all others follow from it."
             },
+            "tls": {
+              "description": "TLS for clients, between servers and at the admin port. auto: the launcher makes and renews the certificates. manual: config names them.",
+              "oneOf": [
+                {
+                  "enum": [
+                    "auto",
+                    "manual",
+                    "off"
+                  ]
+                },
+                {
+                  "type": "object",
+                  "additionalProperties": false,
+                  "properties": {
+                    "certificates": {
+                      "enum": [
+                        "auto",
+                        "manual"
+                      ],
+                      "default": "auto"
+                    },
+                    "plainClients": {
+                      "type": "boolean",
+                      "description": "Whether clients without TLS are still served."
+                    },
+                    "lifetime": {
+                      "type": "string",
+                      "default": "365d"
+                    },
+                    "names": {
+                      "type": "array",
+                      "description": "Further hosts in the certificate of each server.",
+                      "items": {
+                        "type": "string"
+                      }
+                    }
+                  }
+                }
+              ]
+            },
             "config": {
               "type": "object",
               "description": "Keys of zoo.cfg.",

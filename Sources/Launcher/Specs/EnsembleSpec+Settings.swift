@@ -6,6 +6,7 @@ extension EnsembleSpec {
         var spec = self
         spec.config = wanted.config
         spec.image = wanted.image
+        spec.tls = wanted.tls
         spec = spec.reached(like: wanted)
         for place in spec.servers.indices {
             let id = spec.servers[place].id
@@ -49,7 +50,7 @@ extension EnsembleSpec {
 
 extension [ConfigEntry] {
     /// Returns these entries, replaced and extended by `others`.
-    fileprivate func overlaid(by others: [ConfigEntry]) -> [ConfigEntry] {
+    func overlaid(by others: [ConfigEntry]) -> [ConfigEntry] {
         var result = self
         for entry in others {
             if let place = result.firstIndex(where: { $0.key == entry.key }) {

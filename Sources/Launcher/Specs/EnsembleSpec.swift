@@ -22,6 +22,8 @@ package struct EnsembleSpec: Equatable, Sendable {
     package var listen: String?
     /// The first port on each host; nil for ZooKeeper's usual ports.
     package var portBase: Int?
+    /// TLS for all ports; nil leaves an existing ensemble as it is, so that no omission opens it.
+    package var tls: TLSSpec?
     package init(name: String, runtime: RuntimeKind, config: [ConfigEntry], servers: [ServerSpec]) {
         self.name = name
         self.runtime = runtime
@@ -79,6 +81,7 @@ extension EnsembleSpec {
         }
         spec.listen = listen ?? known.listen
         spec.portBase = portBase ?? known.portBase
+        spec.tls = tls ?? known.tls
         for place in spec.servers.indices {
             let server = spec.servers[place]
             // A new port base moves the servers; an unchanged one does not.
@@ -172,7 +175,7 @@ package struct ServerSpec: Equatable, Sendable {
 
 /// The ports of one server.
 package struct Ports: Equatable, Sendable {
-    /// The port for clients without TLS.
+    /// The port for clients; it has TLS only with the key `tls`.
     package var client: Int
     /// The port at which followers reach the leader.
     package var quorum: Int

@@ -54,7 +54,8 @@ package struct SpecDifference: Equatable, Sendable {
             let image = SettingChange("image", old.image, new.image)
             let listen = SettingChange(
                 "listen", old.listenAddress(of: before), new.listenAddress(of: server))
-            let keys = settings + [image, listen].filter { $0.old != $0.new }
+            let tls = SettingChange("tls", old.tls?.text ?? "off", new.tls?.text ?? "off")
+            let keys = settings + [image, listen, tls].filter { $0.old != $0.new }
             let own =
                 keys.map { (Kind.setting, $0) }
                 + before.differences(to: server).map { ($0, named($1, old, new)) }

@@ -5,7 +5,8 @@ import YAML
 /// Parses specs.
 package enum SpecParser {
     package static let keys = [
-        "version", "ensemble", "runtime", "docker", "ssh", "listen", "ports", "config", "servers",
+        "version", "ensemble", "runtime", "docker", "ssh", "listen", "ports", "tls", "config",
+        "servers",
     ]
     package static let serverKeys = [
         "id", "host", "clientHost", "listen", "role", "ports", "dataDir", "dataLogDir", "group",
@@ -62,6 +63,7 @@ package enum SpecParser {
         }
         let image = reader.image(fields["docker"], runtime)
         let ssh = reader.ssh(fields["ssh"], runtime)
+        let tls = reader.tls(fields["tls"], runtime, configs: servers.map { config + $0.config })
         if runtime == .docker { SpecReader.name(&servers, in: named) }
         let sorted = reader.problems.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
         var isMapping = false
@@ -73,6 +75,7 @@ package enum SpecParser {
         spec.portBase = reader.portBase
         spec.image = image
         spec.ssh = ssh
+        spec.tls = tls
         if case .scalar = fields["servers"]?.content { spec.isCount = true }
         return (spec, problems)
     }

@@ -91,7 +91,16 @@ extension SpecReader {
         if let ports = fields["ports"] {
             portNodes = self.fields(ports, of: "ports", known: SpecParser.portKeys)
             for key in SpecParser.portKeys {
-                chosen[key] = integer(portNodes[key], "the port \(key)", in: 1...65535)
+                let closing =
+                    "a number from 1 to 65535. To close it to clients without TLS, write tls: auto"
+                var isClosed = false
+                if case .scalar(let text, _) = portNodes[key]?.content {
+                    isClosed =
+                        key == "client" && ["0", "none", "null", "off", "false"].contains(text)
+                }
+                chosen[key] = integer(
+                    portNodes[key], "the port \(key)", in: 1...65535,
+                    wanted: isClosed ? closing : nil)
             }
         }
         let dataDir = directory(fields["dataDir"], "dataDir")

@@ -11,6 +11,7 @@ extension EnsembleSpec {
         if let ssh { lines.append("ssh: \(SpecText.json(ssh).text)") }
         if let listen { lines.append("listen: \(SpecText.scalar(listen))") }
         if let portBase { lines.append("ports: \(portBase)") }
+        if let tls { lines.append("tls: \(tls.text)") }
         lines += SpecText.config(config, indent: "")
         lines.append("servers:")
         for server in servers { lines += SpecText.lines(of: withoutSharedValues(server)) }
@@ -30,6 +31,7 @@ extension EnsembleSpec {
         if let ssh { fields.append(JSONValue.Field("ssh", SpecText.json(ssh))) }
         if let listen { fields.append(JSONValue.Field("listen", .string(listen))) }
         if let portBase { fields.append(JSONValue.Field("ports", .integer(portBase))) }
+        if let tls { fields.append(JSONValue.Field("tls", tls.json)) }
         if !config.isEmpty { fields.append(JSONValue.Field("config", SpecText.json(config))) }
         fields.append(
             JSONValue.Field(

@@ -62,11 +62,17 @@ package struct BackupSource: Sendable {
         }
         let name = found.folder.name
         var spec = found.spec
-        spec.config = found.folder.given(of: spec) + spec.config
+        let keys = spec.config + (spec.servers.first?.config ?? [])
+        let tls = spec.tls?.keys(folder: found.folder.backupTLSPath, config: keys) ?? []
+        spec.config = found.folder.given(of: spec) + tls + spec.config
         var ensemble = try BackupSource.ensemble(spec, name)
         ensemble.formerIdentities = found.folder.formerIdentities
         if spec.runtime == .docker, let server = found.servers.first {
             try ensemble.run(beside: server)
+            // A renewal replaces the files, and a container sees that only in a mounted folder.
+            let folder = found.folder.backupTLSPath
+            ensemble.container?.files.removeAll { $0.hasPrefix(folder + "/") }
+            if spec.hasOwnCA { ensemble.container?.files.append(folder) }
         }
         return ensemble
     }

@@ -62,9 +62,7 @@ package struct ConsolePlace {
         let running = servers.indices.filter { ServerProcess(servers[$0]).pid != nil }
         let answers = FourLetterClient.ask(
             running.map {
-                FourLetterClient.Question(
-                    word: "mntr", host: servers[$0].clientHost,
-                    port: servers[$0].server.ports.client)
+                FourLetterClient.Question("mntr", at: servers[$0].clientPlace)
             })
         var ports = [Int?](repeating: nil, count: servers.count)
         for (index, answer) in zip(running, answers) {
@@ -78,26 +76,21 @@ package struct ConsolePlace {
         ensemble.servers.contains { folder in
             // Another program can be an earlier release, or Apache ZooKeeper.
             guard folder.server.binary == nil else { return false }
-            let settings = settings(of: folder)
+            let settings = folder.settings
             return settings.admin.isEnabled && settings.console.audience != .off
         }
     }
 
-    private static func settings(of folder: ServerFolder) -> ServerConfiguration {
-        ServerConfiguration.parse(folder.configurationText, file: folder.configurationPath)
-            .configuration
-    }
-
     private init?(_ folder: ServerFolder, port: Int) {
-        let settings = ConsolePlace.settings(of: folder)
+        let settings = folder.settings
         guard settings.console.audience != .off else { return nil }
         server = folder.server.id
         host = folder.clientHost
         self.port = port
-        scheme = settings.admin.needsTLS ? "https" : "http"
+        scheme = settings.admin.needsTLS && !folder.needsTLSRelay ? "https" : "http"
         isOnOtherHost = folder.spec.runtime == .ssh
         switch folder.spec.runtime {
-        case .docker: isDirect = false
+        case _ where folder.needsTLSRelay, .docker: isDirect = false
         case .ssh: isDirect = settings.console.audience == .all || MachineProbe.isHere(host)
         default: isDirect = true
         }

@@ -114,6 +114,7 @@ package enum ConsoleRelay {
     ) {
         var lastUse = MonotonicClock.seconds()
         var lastCheck = lastUse
+        let stage = (try? folder.load())?.tlsStage
         while !waitForStop(), !folder.isGone {
             let now = MonotonicClock.seconds()
             let isInUse = relay?.isInUse ?? examination.isWatched
@@ -124,7 +125,9 @@ package enum ConsoleRelay {
             guard now - lastCheck > secondsBetweenChecks else { continue }
             lastCheck = now
             // The server can have moved. One that is only stopped comes back.
-            let present = (try? folder.load())??.servers.first { $0.id == server.id }
+            let spec = try? folder.load()
+            let present = spec?.servers.first { $0.id == server.id }
+            if spec?.tlsStage != stage { break }
             if present?.host != server.host || present?.ports.admin != server.ports.admin { break }
         }
         relay?.close()

@@ -17,7 +17,7 @@ extension Doctor {
         var facts = try DoctorVisit(ensemble).facts()
         facts.findBackups(of: ensemble.folder, in: home)
         facts.readCertificates(of: ensemble)
-        return shadowedPorts(of: ensemble) + examine(facts)
+        return automaticTLS(of: ensemble) + shadowedPorts(of: ensemble) + examine(facts)
     }
 
     /// Examines servers that another tool starts.
@@ -49,7 +49,8 @@ extension Doctor {
     package static func examineCertificates(
         of spec: EnsembleSpec, in ensemble: EnsembleFolder
     ) -> (warnings: [String], hasExpiredForPeers: Bool) {
-        guard spec.runtime == .process else { return ([], false) }
+        // A change renews the launcher's own certificates first.
+        guard spec.runtime == .process, !spec.hasOwnCA else { return ([], false) }
         var texts: [String] = []
         var hasExpired = false
         for folder in ServerFolder.all(of: spec, in: ensemble.path) {

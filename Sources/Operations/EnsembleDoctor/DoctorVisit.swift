@@ -42,7 +42,9 @@ struct DoctorVisit {
                 if facts.isRunning { facts.pending = pending }
                 // Settings that wait for a restart also differ from the spec, but they are no edits
                 // by hand.
-                facts.editedKeys.removeAll { key in pending.contains { $0.key == key } }
+                facts.editedKeys.removeAll { key in
+                    pending.contains { $0.key == key } || ensemble.spec.tlsStage != wanted.tlsStage
+                }
             }
             if let seen = status.servers.first(where: { $0.id == facts.id }) {
                 facts.adopt(seen, lag: lags[facts.id])
@@ -76,8 +78,7 @@ struct DoctorVisit {
         guard let leader,
             let folder = ensemble.servers.first(where: { $0.server.id == leader.id })
         else { return nil }
-        let question = FourLetterClient.Question(
-            word: "conf", host: folder.clientHost, port: folder.server.ports.client)
+        let question = FourLetterClient.Question("conf", at: folder.clientPlace)
         return FourLetterClient.ask([question])[0].flatMap { Membership.shown(in: $0) }
     }
 

@@ -25,6 +25,8 @@ package struct Finding: Equatable, Sendable {
         case resume(server: Int)
         /// Remove the permissions of all other users from a file.
         case makePrivate(String)
+        /// Issue the certificates of `tls: auto` that are due.
+        case renewCertificates
     }
 
     /// A word for programs, such as `myid-missing`.

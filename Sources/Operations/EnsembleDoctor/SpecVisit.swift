@@ -152,7 +152,11 @@ package struct SpecVisit {
             guard !tried.contains(settings) else { continue }
             tried.append(settings)
             let known = facts.servers[index].problems.map(\.message)
-            facts.servers[index].problems += StartRehearsal(folder, binary: binary).problems()
+            // The launcher's own certificates do not exist before the first start.
+            var rehearsed = spec
+            if spec.hasOwnCA { rehearsed.tls = nil }
+            let files = ServerFolder(folder.server, of: rehearsed, in: folder.launcherPath)
+            facts.servers[index].problems += StartRehearsal(files, binary: binary).problems()
                 .filter { problem in !known.contains { problem.message.contains($0) } }
         }
     }

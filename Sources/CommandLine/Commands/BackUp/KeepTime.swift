@@ -1,5 +1,5 @@
 import ArgumentParser
-import InteractiveShell
+import Formats
 
 /// How far back a backup reaches, as people type it: `12h`, `7d`.
 ///

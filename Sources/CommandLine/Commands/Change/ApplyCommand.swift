@@ -25,6 +25,9 @@ struct ApplyCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Give up the interrupted change and leave every server as it is.")
     var abandon = false
 
+    @Flag(name: .long, help: "Require TLS although clients still connect without it.")
+    var dropPlainClients = false
+
     @OptionGroup var options: ChangeOptions
 
     func validate() throws {
@@ -39,7 +42,8 @@ struct ApplyCommand: AsyncParsableCommand {
         try await Program.run {
             if abandon { return try await giveUp() }
             let path = source
-            let source = try DesiredStateSource(path, options, isExclusive: true)
+            var source = try DesiredStateSource(path, options, isExclusive: true)
+            source.dropsPlainClients = dropPlainClients
             if let version = source.madeFor { try await check(source, version, path ?? "FILE") }
             try await options.apply(source)
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import EnsembleDoctor
 import EnsemblePlan
 import Ensembles
 import Formats
@@ -245,8 +246,8 @@ extension DesiredState {
 }
 
 extension ManagedEnsemble {
-    /// Warns about a client port that another program answers too, about a lost credential, and about
-    /// an interrupted change.
+    /// Warns about a client port that another program answers too, about certificates, a lost
+    /// credential, and an interrupted change.
     func noteUnfinishedChange() {
         for server in servers where server.isClientPortShadowed {
             let port = server.server.ports.client
@@ -254,6 +255,9 @@ extension ManagedEnsemble {
                 "another program answers at [::1]:\(port), so clients of localhost:\(port) may reach "
                     + "it instead of server \(server.server.id). Stop it ('ss -tanp sport = :\(port)' "
                     + "shows it), or give your clients 127.0.0.1:\(port)")
+        }
+        for finding in Doctor.renewals(of: self) {
+            Program.note("\(finding.text). Next: \(finding.remedy)" as Message)
         }
         if folder.isCredentialLost {
             Program.note(

@@ -25,6 +25,8 @@ struct DesiredStateSource {
     var unrecordedLeaving: [Int]? = []
     /// Whether servers that the user has stopped stay stopped.
     var leavesStopped = false
+    /// Whether the change may shut out clients that connect without TLS.
+    var dropsPlainClients = false
     /// The change lock, held until the change is complete.
     private var lock: HeldChangeLock?
     /// The spec file to remember after the change, for an ensemble of this machine.
@@ -122,6 +124,7 @@ struct DesiredStateSource {
     /// Returns the applier that carries out the change.
     func applier(_ settings: ChangeSettings) throws -> ChangeApplier {
         var settings = settings
+        settings.dropsPlainClients = dropsPlainClients
         switch ensemble {
         case .local(let folder):
             settings.specFile = spec ?? "SPEC"

@@ -1,8 +1,10 @@
 import ArgumentParser
 import AviaryClient
+import Configuration
 import ContainerImage
-import InteractiveShell
+import Formats
 import ServerProbes
+import Storage
 
 /// The subcommand `aviary health --live|--ready`, for probes that run without a shell.
 struct HealthCommand: ParsableCommand {
@@ -48,6 +50,12 @@ struct HealthCommand: ParsableCommand {
         })
     var timeout = 2000
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --server: use the certificates of this zoo.cfg.", valueName: "file"))
+    var keysOf: String?
+
     func validate() throws {
         if server != nil, place == nil {
             throw ValidationError("--server is HOST:PORT, as in localhost:2181")
@@ -63,7 +71,7 @@ struct HealthCommand: ParsableCommand {
     }
 
     private func health() throws -> ServerHealth {
-        if let place { return health(of: place) }
+        if let place { return health(of: place, try security()) }
         let home = ensemble.place.home
         guard ensemble.name != nil || !home.names.isEmpty else {
             guard let own = Container.health else { return health(of: Container.client) }
@@ -76,16 +84,29 @@ struct HealthCommand: ParsableCommand {
             "\(question == .live ? "not alive" : "not ready"): no server of \(found.folder.name) runs"
         )
         for place in try found.folder.runningPlaces() {
-            last = health(of: place)
+            last = health(of: place, found.folder.security)
             if last.isGood { break }
         }
         return last
     }
 
-    private func health(of place: (host: String, port: Int)) -> ServerHealth {
+    private func security() throws -> ClientSecurity {
+        guard let keysOf else { return .ofEnvironment }
+        guard let bytes = try AtomicFile.read(keysOf, in: POSIXFileSystem()) else {
+            throw ValidationError("--keys-of: there is no file \(keysOf)")
+        }
+        let settings = ServerConfiguration.parse(FileText.decode(bytes), file: keysOf).configuration
+        return ClientSecurity(beside: settings, in: POSIXFileSystem())
+    }
+
+    private func health(
+        of place: (host: String, port: Int), _ security: ClientSecurity = .ofEnvironment
+    ) -> ServerHealth {
         switch question {
-        case .live: ServerHealth.alive(place.host, place.port, milliseconds: timeout)
-        case .ready: ServerHealth.ready(place.host, place.port, milliseconds: timeout)
+        case .live:
+            ServerHealth.alive(place.host, place.port, milliseconds: timeout, security: security)
+        case .ready:
+            ServerHealth.ready(place.host, place.port, milliseconds: timeout, security: security)
         }
     }
 

@@ -1,6 +1,6 @@
 import ArgumentParser
 import DataHistory
-import InteractiveShell
+import Formats
 import SystemCalls
 
 extension Moment {

@@ -20,7 +20,7 @@ struct ForegroundRun {
             // does.
             guard Program.isRead() else { break }
             switch await supervisor.pass() {
-            case .again: break
+            case .again: servers.renewCertificates { Program.note($0) }
             case .allStopped: return Program.note("all servers were stopped by another command")
             case .removed:
                 return Program.note("\(ensemble.folder.name) was removed by another command")

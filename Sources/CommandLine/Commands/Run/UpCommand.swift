@@ -45,6 +45,10 @@ struct UpCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Leave the servers running in the background.")
     var detach = false
 
+    @Flag(
+        name: .long, help: "Require TLS and client certificates, as with 'tls: auto' in the spec.")
+    var secure = false
+
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
 
@@ -98,6 +102,7 @@ struct UpCommand: AsyncParsableCommand {
             }
             chosen.noteUnfinishedChange()
             try makeCurrent(chosen.folder.name)
+            if chosen.spec.hasOwnCA { TLSCommand.introduce(chosen.folder, isDetached: detach) }
             if detach { return }
             if started.isEmpty {
                 Program.note("the servers were already running; Ctrl-C stops them, too")
@@ -126,6 +131,7 @@ struct UpCommand: AsyncParsableCommand {
         }
         if chosen.resumption != nil { folder.noteOpenRestore() }
         let started = try chosen.start()
+        try CertificateKeeper(folder) { Program.note($0) }.tend()
         if let spec { try folder.rememberSpecFile(Files.absolute(spec)) }
         if chosen.spec.isOpenByDefault {
             let name = "--ensemble \(folder.name)"
@@ -134,6 +140,7 @@ struct UpCommand: AsyncParsableCommand {
                     ++ "before. Close it: \(run: .down, name) && "
                     ++ "\(run: .up, name, "--listen", "127.0.0.1")")
         } else if chosen.resumption == nil, chosen.spec.runtime == .process,
+            chosen.spec.tlsStage != .required,
             !chosen.spec.config.contains(where: { $0.key == "clientPortAddress" }),
             let open = chosen.spec.servers.first(where: {
                 !HostName.isLoopback($0.host) && chosen.spec.clientAddress(of: $0) == nil
@@ -198,6 +205,7 @@ struct UpCommand: AsyncParsableCommand {
         }
         var spec =
             wanted ?? known ?? EnsembleSpec.local(name: name, count: count ?? 3, portBase: port)
+        if secure { spec = try secured(spec, known, in: folder) }
         if let address = listen.flatMap(HostName.listenAddress) {
             spec = spec.listening(at: address)
         }
@@ -210,6 +218,7 @@ struct UpCommand: AsyncParsableCommand {
                 "\(difference) Starting the existing servers. To change them: "
                     ++ "\(run: .apply, self.spec.map(ShellWord.quoted) ?? "SPEC")")
             spec = listen.flatMap(HostName.listenAddress).map(known.listening) ?? known
+            if secure { spec = try secured(spec, known, in: folder) }
         }
         if let known {
             let left: String?
@@ -228,6 +237,23 @@ struct UpCommand: AsyncParsableCommand {
             spec = spec.closedByDefault()
         }
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)
+    }
+
+    /// Returns the spec with required TLS, and throws if this start cannot bring that about.
+    private func secured(
+        _ spec: EnsembleSpec, _ known: EnsembleSpec?, in folder: EnsembleFolder
+    ) throws -> EnsembleSpec {
+        if let known, known.tlsStage != .required, try !folder.runningAddresses().isEmpty {
+            throw LauncherError(
+                "\(folder.name) runs, and serves clients without TLS. To change that while it runs, write "
+                    ++ "'tls: auto' into its spec (\(run: .spec) prints one), then type: "
+                    ++ "\(run: .apply, "SPEC"). Or stop it first: \(run: .down)")
+        }
+        var spec = spec
+        spec.tls =
+            [spec, known].compactMap { $0?.tls }.first { $0.stage != .off } ?? TLSSpec(.auto)
+        spec.tls?.stage = .required
+        return spec
     }
 
     /// Returns the name of the ensemble to continue if none is named; nil if there is no ensemble.

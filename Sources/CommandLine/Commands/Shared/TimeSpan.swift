@@ -1,5 +1,5 @@
 import ArgumentParser
-import InteractiveShell
+import Formats
 
 /// The value of an option that takes a duration: `10s`, `1m30s`, `7d`, or a number of seconds.
 struct TimeSpan: ExpressibleByArgument, Equatable {

@@ -4,6 +4,7 @@ import Ensembles
 import InteractiveShell
 import Messages
 import ServerDriver
+import ServerProbes
 import SystemCalls
 
 /// The subcommand `cli`.
@@ -30,13 +31,17 @@ struct CLICommand: AsyncParsableCommand {
 
     func run() async throws {
         var words = arguments
+        var security = ClientSecurity.ofEnvironment
         try Program.run {
             guard let target = Shell.target(of: arguments) else { return }
             let home = EnsembleHome()
             if target.ensemble == nil, home.names.isEmpty { return }
-            words = ["-server", try servers(of: home.find(target.ensemble), for: target)] + words
+            let folder = try home.find(target.ensemble)
+            words = ["-server", try servers(of: folder, for: target)] + words
+            security = folder.securityOfClients
         }
-        let code = await Shell.run(arguments: words, version: AviaryVersion.serverLine)
+        let code = await Shell.run(
+            arguments: words, version: AviaryVersion.serverLine, security: security)
         if code != 0 { throw ExitCode(code) }
     }
 
@@ -63,7 +68,7 @@ struct CLICommand: AsyncParsableCommand {
 extension EnsembleFolder {
     /// Returns the addresses for TLS of the servers with these addresses for plain connections.
     func secured(_ running: [String]) throws -> [String] {
-        guard let spec = try load() else { return running }
+        guard let spec = try load(), spec.tlsStage == .off else { return running }
         let secured = spec.servers.compactMap { server -> String? in
             let host = HostName.bracketed(spec.clientHost(of: server))
             guard let port = server.ports.secureClient,

@@ -4,6 +4,7 @@ import AviaryRecords
 import GuardedCommands
 import InteractiveShell
 import Messages
+import ServerProbes
 
 /// The ensemble that a subcommand is a client of, and the user that it is there.
 struct ClientOptions: ParsableArguments, SessionSource {
@@ -59,7 +60,14 @@ struct ClientOptions: ParsableArguments, SessionSource {
         return try ConnectString(all.joined(separator: ","))
     }
 
-    func settings() throws -> ZooKeeperClient.Options { try settings(warn: Program.note) }
+    func settings() throws -> ZooKeeperClient.Options {
+        var options = try settings(warn: Program.note)
+        let folder = server == nil ? try? ensemble.place.home.find(ensemble.name) : nil
+        (folder?.securityOfClients ?? .ofEnvironment).complete(&options)
+        // The user has chosen whose rights the command has.
+        if credential != nil { options.password = nil }
+        return options
+    }
 
     private func settings(warn: (String) -> Void) throws -> ZooKeeperClient.Options {
         do throws(ZooKeeperError) {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Messages
 import ServerHosts
 import Storage
 import SystemCalls
@@ -23,6 +24,7 @@ struct GenerateCommand: ParsableCommand {
             // As with 'aviary up': if all servers are on this machine, they listen on loopback
             // only.
             let read = try SpecFile.read(spec).closedByDefault()
+            if let refusal = read.refusalOfOtherTools { throw LauncherError(.wrong, refusal) }
             let folders = read.servers.map {
                 ServerFolder.generated($0, of: read, in: Files.absolute(out))
             }

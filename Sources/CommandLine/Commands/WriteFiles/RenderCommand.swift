@@ -1,5 +1,6 @@
 import ArgumentParser
 import Manifests
+import Messages
 import ServerHosts
 import Specs
 import Storage
@@ -62,6 +63,7 @@ struct RenderCommand: ParsableCommand {
         try Program.run {
             let read = try spec.map { try SpecFile.read($0) }
             let wanted = read ?? EnsembleSpec.local(name: "zookeeper", count: 3)
+            if let refusal = wanted.refusalOfOtherTools { throw LauncherError(.wrong, refusal) }
             var options = RenderOptions(
                 authentication: try credential.flatMap { try ChangeOptions.authentication(in: $0) })
             // Without a tag, each start of a pod would ask a registry for the newest image.

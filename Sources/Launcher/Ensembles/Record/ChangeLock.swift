@@ -18,8 +18,10 @@ package struct ChangeLock: ~Copyable, Sendable {
     private let descriptor: CInt
 
     /// Takes the lock of an existing ensemble for the named command.
-    package init(_ folder: EnsembleFolder, for subcommand: String = change) throws(LauncherError) {
-        let path = folder.path + "/change.lock"
+    package init(
+        _ folder: EnsembleFolder, for subcommand: String = change, file: String = "change.lock"
+    ) throws(LauncherError) {
+        let path = "\(folder.path)/\(file)"
         let begun = MonotonicClock.seconds()
         while true {
             let descriptor: CInt

@@ -63,11 +63,12 @@ package struct EnsembleAccess: Sendable {
     let credential: OperatorCredential?
     /// Nil if another tool has started the servers.
     let folder: EnsembleFolder?
-    package var security = ClientSecurity.ofEnvironment
+    package var security: ClientSecurity
 
     package init(
         _ addresses: ConnectString, _ credential: OperatorCredential?, of folder: EnsembleFolder?
     ) {
         (self.addresses, self.credential, self.folder) = (addresses, credential, folder)
+        security = folder?.security ?? .ofEnvironment
     }
 }

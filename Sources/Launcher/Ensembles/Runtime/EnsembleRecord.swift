@@ -12,6 +12,7 @@ package enum EnsembleRecord {
         if let ssh = spec.ssh { lines += text(of: ssh) }
         if let listen = spec.listen { lines.append("listen \(listen)") }
         if let base = spec.portBase { lines.append("ports \(base)") }
+        if let tls = spec.tls { lines.append("tls " + tls.words.joined(separator: " ")) }
         lines += spec.config.map { "config \($0.key)=\($0.value)" }
         for server in spec.servers {
             let ports = server.ports
@@ -76,6 +77,8 @@ package enum EnsembleRecord {
         case "image": spec.image = String(line.dropFirst("image ".count))
         case "listen": if words.count == 2 { spec.listen = String(words[1]) }
         case "ports": spec.portBase = Int(words[1])
+        case "tls":
+            spec.tls = TLSSpec(words: line.split(separator: " ").dropFirst().map(String.init))
         case "ssh": if let entry = entry(line.dropFirst(4)) { read(ssh: entry, into: &spec) }
         default: break
         }

@@ -92,7 +92,8 @@ extension ServerFolder {
         else { return false }
         if clientAddress == "127.0.0.1" { return true }
         // A server that listens at all addresses may answer there itself.
-        let answer = ProbeAddress.ask("conf", [ProbeAddress(host: "::1", port: port)])[0]
+        let answer = ProbeAddress.ask(
+            "conf", [ProbeAddress(host: "::1", port: port, security: clientPlace.security)])[0]
         return isDataDirectory(shownIn: answer ?? "") == false
     }
 }

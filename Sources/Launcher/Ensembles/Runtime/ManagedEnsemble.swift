@@ -277,8 +277,7 @@ package struct ManagedEnsemble {
             ProcessEnding.reap()
             let answers = FourLetterClient.ask(
                 new.map {
-                    FourLetterClient.Question(
-                        word: "srvr", host: $0.clientHost, port: $0.server.ports.client)
+                    FourLetterClient.Question("srvr", at: $0.clientPlace)
                 }, milliseconds: 100)
             let isSettled = zip(new, answers).allSatisfy { server, answer in
                 answer != nil || ServerProcess(server).pid == nil
@@ -292,6 +291,7 @@ package struct ManagedEnsemble {
     private func launch(
         _ server: ServerFolder, _ sockets: [(name: String, socket: PortReservation)]
     ) throws {
+        try CertificateKeeper(folder).prepare(server)
         try? server.fileSystem.remove(server.stoppedPath)
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.

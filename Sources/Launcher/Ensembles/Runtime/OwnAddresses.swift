@@ -22,7 +22,7 @@ struct OwnAddresses {
         folders.connect()
         servers = folders.map { files in
             AskedServer(
-                place: ProbeAddress(host: files.clientHost, port: files.server.ports.client),
+                place: files.clientPlace,
                 files: files, pid: ServerProcess(files).pid)
         }
     }
@@ -30,8 +30,14 @@ struct OwnAddresses {
     /// Whether one of the ensemble's own servers listens at this address.
     func isOwn(_ address: ServerAddress) -> Bool {
         let answer = ProbeAddress.ask(
-            "conf", [ProbeAddress(host: address.host, port: address.port)])
+            "conf", [place(of: address)])
         return isOwn(answer[0], at: address)
+    }
+
+    private func place(of address: ServerAddress) -> ProbeAddress {
+        ProbeAddress(
+            host: address.host, port: address.port,
+            security: servers.first?.place.security ?? .plain)
     }
 
     private func isOwn(_ answer: String?, at address: ServerAddress) -> Bool {
@@ -42,7 +48,7 @@ struct OwnAddresses {
     ///
     /// An address where nothing answers stays in the list: its server may start later.
     func withoutForeign(_ addresses: [ServerAddress]) -> [ServerAddress] {
-        let places = addresses.map { ProbeAddress(host: $0.host, port: $0.port) }
+        let places = addresses.map(place)
         return zip(addresses, ProbeAddress.ask("conf", places)).filter { address, answer in
             answer == nil || isOwn(answer, at: address)
         }.map(\.0)

@@ -17,7 +17,7 @@ extension EnsembleStatus {
         if trees.count > 1,
             trees.contains(where: { own in trees.contains { own.agrees(with: $0) == nil } })
         {
-            let places = members.map { ProbeAddress(host: $0.address.host, port: $0.address.port) }
+            let places = members.map(\.address)
             for (place, answer) in ProbeAddress.ask("hash", places).enumerated() {
                 trees[place].add(TreeDigests(answer))
             }

@@ -51,7 +51,7 @@ package struct ServerStatus: Sendable {
     /// Learners only: the digest of the leader's tree at that zxid.
     private(set) var leaderDigests = TreeDigests()
     /// The host and the port for clients.
-    let address: (host: String, port: Int)
+    let address: ProbeAddress
     /// Leader only: the number of learners that are up to date.
     var syncedCount: Int?
     /// Leader only: the number of observers that are up to date.
@@ -103,8 +103,7 @@ package struct ServerStatus: Sendable {
         var all = folders.map { ServerStatus($0, isElsewhere: isElsewhere) }
         let answers = ServerAnswer.ask(
             folders.indices.map { index in
-                let place = ProbeAddress(
-                    host: folders[index].clientHost, port: folders[index].server.ports.client)
+                let place = folders[index].clientPlace
                 return isElsewhere
                     ? AskedServer(place: place)
                     : AskedServer(place: place, files: folders[index], pid: all[index].pid)
@@ -126,7 +125,7 @@ package struct ServerStatus: Sendable {
         group = server.group
         weight = server.weight ?? 1
         clientAddress = "\(HostName.bracketed(folder.clientHost)):\(server.ports.client)"
-        address = (folder.clientHost, server.ports.client)
+        address = folder.clientPlace
         pid = isElsewhere ? nil : ServerProcess(folder).pid
         problem = folder.host.problem
         usage = pid.flatMap { folder.host.usage(of: folder, $0) }

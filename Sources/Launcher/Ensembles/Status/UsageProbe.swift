@@ -27,7 +27,8 @@ struct UsageProbe {
         let told = isElsewhere ? UsageProbe.adminPorts(of: folders) : folders.map { _ in nil }
         servers = zip(folders, told).map { folder, told in
             let place = (told ?? folder.server.ports.admin).map {
-                ProbeAddress(host: folder.clientHost, port: $0)
+                ProbeAddress(
+                    host: folder.clientHost, port: $0, security: folder.clientPlace.security)
             }
             return Asked(
                 folder: folder, place: place,
@@ -45,7 +46,7 @@ struct UsageProbe {
     private static func adminPorts(of folders: [ServerFolder]) -> [Int?] {
         ProbeAddress.ask(
             "mntr",
-            folders.map { ProbeAddress(host: $0.clientHost, port: $0.server.ports.client) }
+            folders.map(\.clientPlace)
         ).map { ServerFigures($0).count("zk_admin_port") }
     }
 

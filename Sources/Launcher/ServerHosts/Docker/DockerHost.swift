@@ -2,6 +2,7 @@
 // ensemble has its own network, and a server its own volume. The volume is the server's folder, at
 // the same path in the container.
 
+import Formats
 import Messages
 internal import ServerProbes
 internal import Specs
@@ -151,6 +152,9 @@ final class DockerHost: ServerHost {
         defer { forget() }
         try prepare(folder)
         let server = folder.server
+        let keys =
+            folder.spec.tlsStage == .required
+            ? " --keys-of " + ShellWord.quoted(folder.configurationPath) : ""
         var words = [
             "run", "-d", "--name", folder.containerName, "--hostname", server.host,
             "--network", folder.networkName, "--network-alias", server.host,
@@ -160,7 +164,7 @@ final class DockerHost: ServerHost {
             "--label", "aviary.folder=\(folder.path)",
             "--volume", "\(folder.containerName):\(folder.path)",
             "--env", "ZOO_MY_ID=\(server.id)", "--env", "AVIARY_LOG_FILE=\(folder.logPath)",
-            "--health-cmd", "aviary health --live --server localhost:\(server.ports.client)",
+            "--health-cmd", "aviary health --live --server localhost:\(server.ports.client)" + keys,
         ]
         for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"] where ProcessEnvironment[name] != nil
         {

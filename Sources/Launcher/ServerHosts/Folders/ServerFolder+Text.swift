@@ -33,6 +33,10 @@ extension ServerFolder {
             ConfigEntry(key: "autopurge.purgeInterval", value: "24"),
         ]
         keys += given + portKeys
+        keys += spec.tls?.keys(folder: tlsPath, config: spec.config + server.config) ?? []
+        if hasOwner, requiresOtherLogin {
+            keys.append(ConfigEntry(key: ObservedServer.admissionKey, value: "true"))
+        }
         for entry in spec.config + server.config {
             // The address of the client port is in the member list. In a container a server listens
             // at every address.

@@ -14,6 +14,8 @@ package struct ServerFolder: Sendable {
     package let spec: EnsembleSpec
     /// The place where the server runs.
     package let host: any ServerHost
+    /// The folder of the ensemble on the launcher's machine.
+    package let launcherPath: String
     /// Settings that the launcher gives every server of its own ensembles.
     ///
     /// Empty for files of servers that the user starts, because aviary does not change those.
@@ -34,6 +36,7 @@ package struct ServerFolder: Sendable {
         at host: any ServerHost
     ) {
         self.host = host
+        launcherPath = folder
         self.path = "\(host.home(folder))/\(server.id)"
         self.server = server
         self.spec = spec
@@ -48,7 +51,7 @@ package struct ServerFolder: Sendable {
     }
 
     /// Whether the files belong to an ensemble that aviary itself starts.
-    private var hasOwner: Bool { !given.isEmpty }
+    var hasOwner: Bool { !given.isEmpty }
 
     /// The file system that contains the files.
     package var fileSystem: any FileSystem { host.fileSystem }
@@ -162,6 +165,7 @@ package struct ServerFolder: Sendable {
     package var stamp: String {
         configurationText(membersIn: "")
             + (spec.clientAddress(of: server).map { "listen=\($0)\n" } ?? "")
+            + (spec.tlsStage == .off ? "" : "tls=\(spec.tlsStage.name)\n")
             + source(server.binary ?? spec.image)
     }
 
@@ -170,7 +174,7 @@ package struct ServerFolder: Sendable {
         let bytes = (try? AtomicFile.read(stampPath, in: fileSystem)) ?? nil
         if let bytes {
             return SettingChange.between(stamp: String(decoding: bytes, as: UTF8.self), stamp)
-                .filter { !$0.isOfWordsAlone }
+                .filter { !$0.isOfWordsAlone }.summarizingTLS()
         }
         // Launchers before the first roll left no stamp. They started servers from their own binary.
         return SettingChange.between(stamp: "", source(server.binary))

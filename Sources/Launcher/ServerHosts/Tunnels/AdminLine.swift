@@ -118,12 +118,12 @@ package final class AdminLine: Sendable {
 }
 
 extension ServerFolder {
-    private var settings: ServerConfiguration {
-        ServerConfiguration.parse(configurationText, file: configurationPath).configuration
-    }
 
     /// Whether the admin port accepts only TLS.
     package var needsAdminTLS: Bool { settings.admin.needsTLS }
+
+    /// Whether a browser needs a relay that adds the TLS of the key `tls`: it has no certificate.
+    package var needsTLSRelay: Bool { spec.tlsStage != .off && needsAdminTLS }
 
     /// The host at which the server's own machine or container reaches its admin port.
     package var adminHost: String {
@@ -140,7 +140,7 @@ extension ServerFolder {
     }
 
     /// Returns the command that connects beside the server, with its keys if the port needs TLS.
-    fileprivate func adminTunnel(_ port: Int) -> [String] {
+    func adminTunnel(_ port: Int) -> [String] {
         host.command(["admin-passage", configurationPath, adminHost, String(port)], beside: self)
     }
 }

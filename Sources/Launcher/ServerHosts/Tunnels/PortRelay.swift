@@ -22,14 +22,17 @@ package final class PortRelay {
     private let connections: Connections
     private let source: any DispatchSourceRead
 
-    /// Opens a relay to a port of a server; nil if the server runs on this machine, outside containers.
+    /// Opens a relay to a port of a server; nil if programs of this machine need none.
     ///
     /// The server listens there at `host`. The relay gets the same number, or another one if that is taken.
     package convenience init?(
         to port: Int, at host: String = "localhost", of folder: ServerFolder
     ) throws(LauncherError) {
         let place = ProbeAddress(host: host, port: port)
-        guard let command = folder.host.tunnel(to: place, of: folder) else { return nil }
+        let command =
+            folder.needsTLSRelay
+            ? folder.adminTunnel(port) : folder.host.tunnel(to: place, of: folder)
+        guard let command else { return nil }
         try self.init(through: command, at: port)
     }
 

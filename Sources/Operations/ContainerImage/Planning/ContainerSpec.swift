@@ -20,6 +20,7 @@ extension ContainerServerPlanner {
         guard var spec else {
             return found.map { $0.rendered(file: path, source: source) }
         }
+        if let refusal = spec.refusalOfOtherTools { return ["\(path): \(refusal)"] }
         if spec.servers.count > 1, spec.servers.allSatisfy({ $0.host == "localhost" }) {
             return [
                 "\(path): its \(spec.servers.count) servers are all on localhost, but in a "

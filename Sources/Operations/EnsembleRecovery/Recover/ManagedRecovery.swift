@@ -139,7 +139,7 @@ struct ManagedRecovery {
         let hidden = hidden
         let answers = ProbeAddress.ask(
             "srvr",
-            hidden.map { ProbeAddress(host: $0.clientHost, port: $0.server.ports.client) })
+            hidden.map(\.clientPlace))
         let alive = zip(hidden, answers).filter { !($1 ?? "").isEmpty }
         return Set(alive.map { ServerID(Int64($0.0.server.id)) })
     }

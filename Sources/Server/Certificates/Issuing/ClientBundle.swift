@@ -1,3 +1,6 @@
+import Storage
+import SystemCalls
+
 /// The files with which an application connects.
 package enum ClientBundle {
     /// One of these files.
@@ -23,6 +26,22 @@ package enum ClientBundle {
                 name: "client.p12", bytes: try own.pkcs12(password: storePassword), isSecret: true),
             File(name: "client.properties", bytes: Array(lines.joined().utf8), isSecret: false),
         ]
+    }
+
+    /// Writes these files; an application that reads one meanwhile finds the old or the new content.
+    package static func write(_ own: KeyAndCertificate, trusted: String, to folder: String) throws {
+        try POSIXFileSystem().makeDirectory(folder)
+        for file in try files(own, trusted: trusted, folder: folder) {
+            let path = "\(folder)/\(file.name)"
+            let temporary = "\(path).\(String(UInt64.random(in: .min ... .max), radix: 36)).tmp"
+            do throws(SystemError) {
+                try Files.create(temporary, with: file.bytes, mode: file.isSecret ? 0o600 : 0o644)
+                try Files.move(temporary, to: path)
+            } catch {
+                try? Files.removeFile(temporary)
+                throw StorageError(.inputOutput, "cannot be written (\(error))", path: path)
+            }
+        }
     }
 
     /// Returns the properties of a Java client that uses the files in this folder.

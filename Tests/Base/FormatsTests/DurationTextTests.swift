@@ -1,4 +1,4 @@
-import InteractiveShell
+import Formats
 import Testing
 
 @Test(

@@ -1,0 +1,80 @@
+import ArgumentParser
+import Certificates
+import Ensembles
+import Formats
+import Specs
+import SystemCalls
+
+/// The subcommand `aviary tls client NAME`.
+struct TLSClientCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "client", abstract: "Give an application its key and certificate.",
+        discussion: "The same command renews them. ACLs name the application as x509:CN=NAME.")
+
+    @Argument(help: "The name of the application.")
+    var name: String
+
+    @Option(
+        name: .long, help: "The folder for the files. Default: NAME-tls.", completion: .directory)
+    var out: String?
+
+    @Option(
+        name: .long, help: "The life of the certificate. Default: 365d.",
+        transform: TLSClientCommand.seconds)
+    var lifetime = TLSSpec.usualLifetime
+
+    @OptionGroup var options: TLSCommand.Options
+
+    @Sendable private static func seconds(_ text: String) throws -> Int {
+        let seconds = Int((DurationText.milliseconds(text, bareUnit: nil) ?? 0) / 1000)
+        guard (1...TLSSpec.lifetimes.upperBound).contains(seconds) else {
+            throw ValidationError("it is a duration from 1s to 3650d, such as 90d, not \(text)")
+        }
+        return seconds
+    }
+
+    func validate() throws {
+        guard SpecParser.isName(name), name.count <= 64 else {
+            throw ValidationError(
+                "the name has at most 64 letters, digits, '.', '_' and '-': \(name)")
+        }
+    }
+
+    func run() throws {
+        try Program.run {
+            let found = try options.find()
+            guard let record = try found.folder.loadAuthority() else {
+                throw found.folder.lostAuthority
+            }
+            let (folder, now) = (Files.absolute(out ?? name + "-tls"), Int64(WallClock.seconds()))
+            let own = try record.newest.issue(client: name, lifetime: Int64(lifetime), now: now)
+            try ClientBundle.write(own, trusted: record.trusted, to: folder)
+            show(folder, found.spec.connectString, end: TLSCommand.time(now + Int64(lifetime)))
+        }
+    }
+
+    private func show(_ folder: String, _ connect: String, end: String) {
+        func quoted(_ file: String) -> String { JSONValue.string("\(folder)/\(file)").text }
+        let java = ClientBundle.javaSettings(folder: folder).map {
+            ShellWord.quoted("-D\($0.key)=\($0.value)")
+        }
+        options.output.show(
+            .fields([
+                "name": .string(name), "acl": .string("x509:CN=\(name)"), "folder": .string(folder),
+                "expires": .string(end), "connect": .string(connect),
+            ]),
+            """
+            The files of \(name) are in \(folder). They expire at \(end).
+            ACLs name it as x509:CN=\(name)
+
+            kazoo:
+              KazooClient("\(connect)", use_ssl=True,
+                          ca=\(quoted("ca.pem")),
+                          certfile=\(quoted("client.pem")),
+                          keyfile=\(quoted("client.pem")))
+
+            Java (the same settings are in client.properties):
+              \(java.joined(separator: " \\\n  "))
+            """)
+    }
+}

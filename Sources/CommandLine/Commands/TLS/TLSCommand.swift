@@ -1,0 +1,162 @@
+import ArgumentParser
+import AviaryRecords
+import Certificates
+import EnsemblePlan
+import Ensembles
+import Formats
+import Messages
+
+/// The subcommand `aviary tls`.
+struct TLSCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "tls", abstract: "Show, issue and renew the certificates of 'tls: auto'.",
+        subcommands: [Status.self, TLSClientCommand.self, Renew.self, ReplaceCA.self],
+        defaultSubcommand: Status.self)
+
+    /// The options of all its subcommands.
+    struct Options: ParsableArguments {
+        @OptionGroup var ensemble: EnsembleOptions
+        @OptionGroup var output: OutputOptions
+
+        func find() throws -> ManagedEnsemble {
+            let found = try ensemble.find()
+            guard CertificateKeeper(found.folder).isNeeded else {
+                throw LauncherError(
+                    .misused,
+                    "\(found.folder.name) has no CA of its own. Write 'tls: auto' into its spec, then "
+                        ++ "type: \(run: .apply, "SPEC")")
+            }
+            return found
+        }
+    }
+
+    /// The time for a server to load its certificate.
+    struct Wait: ParsableArguments {
+        @Option(
+            name: .long, parsing: .unconditional,
+            help: "The maximum wait for one step: 2m, or seconds. Default: 60.",
+            transform: TimeSpan.seconds)
+        var timeout = 60.0
+    }
+
+    struct Status: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "status", abstract: "Show the certificates of the servers and of the CA.")
+
+        @OptionGroup var options: Options
+
+        func run() throws { try Program.run { try show(options.find().folder, options.output) } }
+    }
+
+    struct Renew: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "renew",
+            abstract: "Renew the servers' certificates that are due, without a restart.",
+            discussion:
+                "A certificate is due after two thirds of its life. Run this from cron as often as you like."
+        )
+
+        @OptionGroup var options: Options
+        @OptionGroup var wait: Wait
+
+        func run() throws {
+            try Program.run {
+                let folder = try options.find().folder
+                try CertificateKeeper(folder) { Program.note($0) }.settle(seconds: wait.timeout)
+                try show(folder, options.output)
+            }
+        }
+    }
+
+    struct ReplaceCA: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "replace-ca", abstract: "Replace the CA, without a restart.",
+            discussion: """
+                First the servers trust a new CA beside the old one. Then you give each application new \
+                files with 'aviary tls client'. At last, --finish ends the old CA. After an \
+                interruption, the same command continues.
+                """)
+
+        @Flag(
+            name: .long,
+            help: "End the old CA: applications with old files cannot connect any more.")
+        var finish = false
+
+        @OptionGroup var options: Options
+        @OptionGroup var wait: Wait
+
+        func run() throws {
+            try Program.run {
+                let folder = try options.find().folder
+                let keeper = CertificateKeeper(folder) { Program.note($0) }
+                if finish, try folder.loadAuthority()?.phase == .single {
+                    Program.note(
+                        "No replacement is open, so the CA stays. To begin one: \(run: .tlsReplaceCA)"
+                    )
+                }
+                try keeper.replaceAuthority(finishing: finish)
+                try keeper.settle(seconds: wait.timeout)
+                try show(folder, options.output)
+            }
+        }
+    }
+
+    private static func show(_ folder: EnsembleFolder, _ output: OutputOptions) throws {
+        let (record, holders) = try CertificateKeeper(folder).observe()
+        let servers = holders.filter { $0.id != nil }
+        let authorityEnd = CertificateFacts(pem: record.newest.own.certificate)?.end
+        let table = TextTable(columns: [
+            .init(title: "ID", rank: 0, isNumber: true, cells: servers.map { "\($0.id ?? 0)" }),
+            .init(title: "STATE", rank: 0, cells: servers.map { word(for: $0.state) }),
+            .init(
+                title: "EXPIRES", rank: 0,
+                cells: servers.map { $0.stored.map { time($0.end) } ?? "-" }),
+            .init(
+                title: "NAMES", rank: 0,
+                cells: servers.map { $0.order.hosts.joined(separator: " ") }),
+        ])
+        let rows = servers.map { holder in
+            JSONValue.fields([
+                "id": JSONValue(holder.id), "state": .string(word(for: holder.state)),
+                "expires": JSONValue(holder.stored.map { time($0.end) }),
+                "names": .list(holder.order.hosts.map { .string($0) }),
+            ])
+        }
+        let last =
+            "The CA expires at \(authorityEnd.map(time) ?? "-"). Its key is in \(folder.authorityPath)"
+        output.show(
+            .fields([
+                "ensemble": .string(folder.name), "caExpires": JSONValue(authorityEnd.map(time)),
+                "replacing": .bool(record.phase != .single), "servers": .list(rows),
+            ]), (table.lines(width: nil) + ["", last]).joined(separator: "\n"))
+        guard record.phase != .single else { return }
+        Program.note(
+            "The CA is being replaced. Give each application new files: \(run: .tlsClient, "NAME"). "
+                ++ "Then end the old CA: \(run: .tlsReplaceCA, "--finish")")
+    }
+
+    private static func word(for state: CertificatePlanner.Holder) -> String {
+        switch state {
+        case .outdated: "due"
+        case .notShown: "not loaded"
+        case .unreachable: "unreachable"
+        case .current: "current"
+        }
+    }
+
+    /// Returns a time in seconds since 1970 as ISO 8601.
+    static func time(_ seconds: Int64) -> String {
+        let parts = CalendarDate.parts(milliseconds: seconds * 1000)
+        return "\(parts.date)T\(parts.clock)Z"
+    }
+
+    /// Tells after a start how applications connect, and what renews the certificates.
+    static func introduce(_ folder: EnsembleFolder, isDetached: Bool) {
+        Program.note("Give each application a certificate: \(run: .tlsClient, "NAME")")
+        let holders = (try? CertificateKeeper(folder).observe(asking: false).holders) ?? []
+        guard isDetached, let end = holders.compactMap(\.stored?.end).min() else { return }
+        Program.note(
+            "The servers' certificates expire at \(time(end)). To renew them in time, let cron run: "
+                ++ "\(run: .tlsRenew, "--ensemble", folder.name)")
+    }
+}

@@ -1,0 +1,50 @@
+// How commands connect to the servers of an ensemble.
+
+import Certificates
+import Configuration
+package import ServerHosts
+package import ServerProbes
+import Specs
+
+extension EnsembleFolder {
+    /// The TLS of the launcher's own connections.
+    ///
+    /// Each connection follows the record. Servers are at most one stage away from it, so all of them
+    /// accept that connection, and a session lasts through all rounds of a change.
+    package var security: ClientSecurity {
+        ClientSecurity {
+            guard let spec = try load(), spec.tlsStage >= .preferred else { return nil }
+            if spec.hasOwnCA {
+                guard let record = try loadAuthority() else { throw lostAuthority }
+                return try record.current.launcher.clientConfiguration(trusting: record.trusted)
+            }
+            if let own = try ClientSecurity.ofEnvironment.configuration() { return own }
+            let servers = ServerFolder.all(of: spec, in: path)
+            guard let server = servers.first(where: { $0.host.problem == nil }) ?? servers.first
+            else { throw removal }
+            return try ClientTLS.configuration(
+                server.settings.tls, prefix: "ssl.", in: server.fileSystem)
+        }
+    }
+
+    /// The same for commands that read and write znodes; where a login is required, as the operator.
+    package var securityOfClients: ClientSecurity {
+        var security = security
+        let servers = (try? load()).map { ServerFolder.all(of: $0, in: path) } ?? []
+        if servers.contains(where: \.requiresOtherLogin) {
+            security.password = operatorCredential?.authentication
+        }
+        return security
+    }
+}
+
+extension ServerFolder {
+    /// Where and how commands of this machine reach the client port.
+    package var clientPlace: ProbeAddress {
+        let name = String(launcherPath.split(separator: "/").last ?? "")
+        let folder = EnsembleFolder(name, home: String(launcherPath.dropLast(name.count + 1)))
+        return ProbeAddress(
+            host: clientHost, port: server.ports.client,
+            security: spec.runtime == .external ? .ofEnvironment : folder.security)
+    }
+}

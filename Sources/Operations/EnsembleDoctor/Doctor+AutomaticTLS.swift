@@ -1,0 +1,73 @@
+// The findings about the key `tls`.
+
+import EnsemblePlan
+package import Ensembles
+import Messages
+import ServerHosts
+import ServerProbes
+import SystemCalls
+
+extension Doctor {
+    static func automaticTLS(of ensemble: ManagedEnsemble) -> [Finding] {
+        renewals(of: ensemble) + plainPorts(of: ensemble)
+    }
+
+    /// Returns what the launcher must do about its own certificates.
+    package static func renewals(of ensemble: ManagedEnsemble) -> [Finding] {
+        guard ensemble.spec.hasOwnCA else { return [] }
+        guard let (record, holders) = try? CertificateKeeper(ensemble.folder).observe(asking: false)
+        else {
+            return [
+                Finding(
+                    "ca-missing", .error,
+                    "the CA cannot be read from \(ensemble.folder.authorityPath), so no command reaches the servers",
+                    preparation:
+                        "copy that file back. Or shut out all applications with a new CA: ",
+                    remedy: "\(run: .tlsReplaceCA)")
+            ]
+        }
+        var findings: [Finding] = []
+        let due = holders.filter { $0.state == .outdated }
+        if !due.isEmpty {
+            let hasEnded = due.contains { Double($0.stored?.end ?? .max) < WallClock.seconds() }
+            findings.append(
+                Finding(
+                    "certificate-due", hasEnded ? .error : .warning,
+                    "certificates \(hasEnded ? "have expired" : "are due for renewal"): "
+                        + due.map(\.name).joined(separator: ", "),
+                    remedy: "\(run: .tlsRenew)", repair: .renewCertificates))
+        }
+        if record.phase != .single {
+            findings.append(
+                Finding(
+                    "ca-replacement-open", .warning,
+                    "the servers still trust the old CA beside the new one",
+                    preparation: "give each application its new files, then: ",
+                    remedy: "\(run: .tlsReplaceCA, "--finish")"))
+        }
+        return findings
+    }
+
+    /// Tries whether the servers really refuse plain connections: another binary may not know the key.
+    private static func plainPorts(of ensemble: ManagedEnsemble) -> [Finding] {
+        guard ensemble.spec.tlsStage == .required else { return [] }
+        let foreign = ensemble.servers.filter {
+            ($0.server.binary ?? $0.spec.image ?? $0.spec.ssh?.binary) != nil
+                && ServerProcess($0).pid != nil && $0.startedStage == .required
+        }
+        let places = foreign.map {
+            ProbeAddress(host: $0.clientHost, port: $0.server.ports.client, security: .plain)
+        }
+        // A TLS server waits for a fifth byte before it refuses.
+        return zip(foreign, ProbeAddress.ask("srvr\n", places)).filter {
+            ServerSummary($1).mode != nil
+        }.map { server, _ in
+            Finding(
+                "plain-port-open", .error, server: server.server.id,
+                "server \(server.server.id) serves clients without TLS: its program does not know aviary.plainClients",
+                remedy:
+                    "\(run: .roll, server.spec.runtime == .docker ? "--image IMAGE" : "--binary PROGRAM")"
+            )
+        }
+    }
+}
