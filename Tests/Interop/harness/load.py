@@ -11,11 +11,11 @@ from harness.waiting import eventually
 class Writer(threading.Thread):
     """Creates znodes one after the other until `over` is set, and records which of them were acknowledged."""
 
-    def __init__(self, name, addresses):
+    def __init__(self, name, addresses, pause=0.0, **options):
         super().__init__(name=name, daemon=True)
-        self.client = clients.kazoo(addresses, timeout=20.0)
+        self.client = clients.kazoo(addresses, timeout=20.0, **options)
         self.session = self.client.client_id[0]
-        self.states = []
+        self.states, self.pause = [], pause
         self.client.add_listener(self.states.append)
         self.root = f"/{name}"
         self.client.ensure_path(self.root)
@@ -26,6 +26,7 @@ class Writer(threading.Thread):
         number, last = 0, time.monotonic()
         while not self.over:
             number += 1
+            time.sleep(self.pause)
             path = f"{self.root}/{number:07}"
             try:
                 self.client.create(path, str(number).encode())
@@ -46,8 +47,9 @@ class Writer(threading.Thread):
 class Load:
     """Several writers, and the check that no acknowledged write is lost."""
 
-    def __init__(self, addresses, count=3):
-        self.writers = [Writer(f"writer{number}", addresses) for number in range(count)]
+    def __init__(self, addresses, count=3, pause=0.0, **options):
+        self.options = options
+        self.writers = [Writer(f"writer{number}", addresses, pause, **options) for number in range(count)]
         self.gaps = []
         for writer in self.writers:
             writer.start()
@@ -73,7 +75,7 @@ class Load:
             writer.join(30)
         try:
             for address in aviary.addresses().split(","):
-                reader = clients.kazoo(address)
+                reader = clients.kazoo(address, **self.options)
                 # On a busy machine an election may end the connection. The first complete answer counts.
                 shown = eventually(lambda: self.shown(reader), 30, f"the znodes on {address}")
                 for writer, (names, lives) in zip(self.writers, shown):

@@ -10,7 +10,7 @@ from harness.launcher import Launcher, aviary  # noqa: F401  (a fixture)
 pytestmark = [pytest.mark.ours, pytest.mark.budget(240)]
 
 LOGIN = "the servers refuse aviary's login"
-SASL = "sessionRequireClientSASLAuth: true"
+SASL = "aviary.admitSuperUser: false, sessionRequireClientSASLAuth: true"
 
 
 def spec(launcher: Launcher, key: str = "", count: int = 3) -> pathlib.Path:
@@ -22,8 +22,8 @@ def spec(launcher: Launcher, key: str = "", count: int = 3) -> pathlib.Path:
     return path
 
 
-@pytest.mark.parametrize("key", [SASL, "enforce.auth.schemes: sasl, enforce.auth.enabled: true", "DigestAuthenticationProvider.enabled: false"],
-                         ids=["sasl", "enforced", "no digest"])
+@pytest.mark.parametrize("key", [SASL, "aviary.admitSuperUser: false, enforce.auth.schemes: sasl, enforce.auth.enabled: true",
+                                 "DigestAuthenticationProvider.enabled: false"], ids=["sasl", "enforced", "no digest"])
 def test_changes_name_a_refused_login(aviary: Launcher, key: str) -> None:  # noqa: F811
     aviary.do("up", "--detach", spec(aviary))
     code, _, err = aviary("plan", spec(aviary, key))

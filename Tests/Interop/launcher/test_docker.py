@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from harness import admin, engine as engines, places
+from harness.closed import application, require_closed
 from harness.tls import secured
 from harness.waiting import eventually
 
@@ -237,3 +238,21 @@ def test_findings_and_top_reach_an_admin_port_with_tls(launcher, tmp_path):
     config, context = secured(tmp_path / "keys", "DNS:localhost")
     launcher("up", write_spec(tmp_path / "spec.yaml", launcher.engine.image, {1: places.free_port()}, config), "--detach")
     assert admin.require_console(launcher, 1, context).startswith("https://localhost:")
+
+
+def test_containers_get_tls_and_a_new_ca_while_a_backup_runs(launcher, backup, kazoo, tmp_path):
+    engine = launcher.engine
+    spec = write_spec(tmp_path / "spec.yaml", engine.image, {number: places.free_port() for number in (1, 2, 3)})
+    addresses = json.loads(launcher("up", spec, "--detach", "--json"))["connect"]
+    spec.write_text(spec.read_text() + "tls: auto\n")
+    launcher("apply", spec, seconds=600)
+    copy = backup("--dir", tmp_path / "home")
+    launcher("tls", "replace-ca")
+    options = application(launcher, tmp_path / "orders")
+    launcher("tls", "replace-ca", "--finish")
+    launcher("roll")
+    require_closed(addresses, options)
+    copy.has(kazoo(addresses, **options).create("/a", include_data=True)[1].czxid)
+    copy.stop()
+    admin.require_console(launcher, 3)
+    eventually(lambda: engine("inspect", "-f", "{{.State.Health.Status}}", f"aviary-{NAME}-1").strip() == "healthy", 90, every=1)

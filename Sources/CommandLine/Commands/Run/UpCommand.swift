@@ -102,7 +102,10 @@ struct UpCommand: AsyncParsableCommand {
             }
             chosen.noteUnfinishedChange()
             try makeCurrent(chosen.folder.name)
-            if chosen.spec.hasOwnCA { TLSCommand.introduce(chosen.folder, isDetached: detach) }
+            if chosen.spec.hasOwnCA {
+                CommandHints.concern(folder.name, in: ensemble.place.home)
+                TLSCommand.introduce(chosen.folder, isDetached: detach)
+            }
             if detach { return }
             if started.isEmpty {
                 Program.note("the servers were already running; Ctrl-C stops them, too")
