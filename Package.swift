@@ -276,13 +276,20 @@ let package = Package(
                 "Configuration", "ContainerImage", "Ensembles", "Formats", "Messages",
                 "ServerHosts", "Specs",
             ]),
+        // What runs beside an ensemble: restarts, renewals, the backup, repairs and the preferred leader
+        module(
+            "Operations/Supervision",
+            [
+                "AviaryRecords", "Backups", "EnsemblePlan", "Ensembles", "Formats", "Messages",
+                "Reconciler", "Runtimes", "ServerHosts", "Specs", "Storage", "SystemCalls",
+            ]),
         // Finds what is wrong with an ensemble, and repairs what is safe
         module(
             "Operations/EnsembleDoctor",
             [
                 "AviaryClient", "AviaryRecords", "Backups", "Configuration", "EnsemblePlan",
                 "Ensembles", "Formats", "Messages", "ServerDriver", "ServerHosts", "ServerProbes",
-                "Specs", "Storage", "SystemCalls",
+                "Specs", "Storage", "Supervision", "SystemCalls",
             ]),
         // Finds the console of an ensemble, relays a port to it, and opens it in a browser
         module(
@@ -311,8 +318,8 @@ let package = Package(
                 "EnsembleDoctor", "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults",
                 "Formats", "GuardedCommands", "InteractiveShell", "Kubernetes", "Manifests",
                 "Messages", "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
-                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover",
-                "TreeFiles",
+                "ServerProbes", "SpecImport", "Specs", "Storage", "Supervision", "SystemCalls",
+                "Takeover", "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
         .target(

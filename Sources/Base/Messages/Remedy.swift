@@ -5,7 +5,7 @@ package struct Remedy: Hashable, Sendable {
         case add, apply, backup, check, cli, console, doctor, down, elect, generate, health, history
         case `import`, kill, leader, lock, log, logs, ls, pause, plan, recover, remove, render
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start
-        case status, stop, takeover, test, top, tree, up, use, wait, watch
+        case status, stop, supervise, takeover, test, top, tree, up, use, wait, watch
         case leaderMove = "leader move"
         case tlsClient = "tls client"
         case tlsRenew = "tls renew"

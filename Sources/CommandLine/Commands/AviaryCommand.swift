@@ -31,7 +31,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                 subcommands: [
                     UpCommand.self, DownCommand.self, StartCommand.self, StopCommand.self,
                     RestartCommand.self, KillCommand.self, PauseCommand.self, ResumeCommand.self,
-                    ServerCommand.self, TestCommand.self,
+                    SuperviseCommand.self, ServerCommand.self, TestCommand.self,
                 ]),
             CommandGroup(
                 name: "Look",

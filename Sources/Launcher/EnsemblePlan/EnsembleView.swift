@@ -174,6 +174,8 @@ package struct ChangeGoal: Equatable, Sendable {
     package var isOutageAccepted: Bool
     /// Keeps servers stopped that an operator stopped on purpose.
     package var leavesStopped = false
+    /// Members that are away, and for which the change does not wait.
+    package var absent: Set<ServerID> = []
     /// Lets another server lead before the leader restarts, if the servers support that.
     package var handsOver = true
     /// The client ports of new servers until the ports in `members` are free.
@@ -188,6 +190,7 @@ package struct ChangeGoal: Equatable, Sendable {
     /// Whether the change keeps this server stopped.
     package func leaves(_ server: ObservedServer) -> Bool {
         leavesStopped && server.isStoppedOnPurpose && !server.isRunning
+            || absent.contains(server.id)
     }
 
     /// Returns the goal with the client addresses of the committed members.

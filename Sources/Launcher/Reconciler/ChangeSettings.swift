@@ -16,6 +16,8 @@ package struct ChangeSettings {
     package var successor: ServerID?
     /// Keeps servers stopped that an operator stopped on purpose.
     package var leavesStopped = false
+    /// Members that are away, and for which the change does not wait.
+    package var absent: Set<ServerID> = []
     /// The name of the spec file in proposed commands.
     package var specFile = "SPEC"
     /// Receives progress reports.

@@ -47,6 +47,7 @@ package final class Reconciler {
         (self.clock, self.settings) = (clock, settings)
         goal = ChangeGoal(members: members, isOutageAccepted: settings.isOutageAccepted)
         goal.leavesStopped = settings.leavesStopped
+        goal.absent = settings.absent
     }
 
     /// Makes passes until the ensemble has its desired state; returns the version of its members.
@@ -181,7 +182,7 @@ package final class Reconciler {
     private func finish(_ view: EnsembleView) async throws {
         if let awaited { settings.tell(.ended(awaited.step, seconds: clock.now - awaited.since)) }
         try await store.finish()
-        for server in view.servers where goal.leaves(server) {
+        for server in view.servers where goal.leaves(server) && server.isStoppedOnPurpose {
             settings.tell(
                 .note(
                     "Server \(server.id) stays stopped, as you stopped it. Start it: "

@@ -1,7 +1,7 @@
-// Restarts crashed servers while `aviary up` runs in the foreground.
+// Restarts crashed servers for `aviary up` in the foreground, and for `aviary supervise`.
 //
 // Containers are also restarted by their engine, and servers on other hosts by systemd where the
-// launcher has installed a unit. After `up --detach`, nothing restarts a process of this machine.
+// launcher has installed a unit.
 
 package import Messages
 
@@ -11,6 +11,8 @@ package enum InstanceState: Equatable, Sendable {
     /// A command has stopped the server, so it stays stopped.
     case stopped
     case crashed
+    /// Its host does not answer.
+    case unreachable
 }
 
 /// The servers that a supervisor watches.

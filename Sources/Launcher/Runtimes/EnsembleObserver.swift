@@ -43,7 +43,10 @@ struct EnsembleObserver {
         }
         let all = places.sorted { $0.key < $1.key }.map { $0.value }
         let pids = all.map { $0.files.flatMap { ServerProcess($0).pid } }
-        let answers = ServerAnswer.ask(zip(all, pids).map { $0.asked($1) })
+        var asked = zip(all, pids).map { $0.asked($1) }
+        // The planner counts a server without a known process as stopped, whatever it answers.
+        for index in asked.indices where committed != nil { asked[index].needsProcess = true }
+        let answers = ServerAnswer.ask(asked)
         if committed == nil, let members = EnsembleObserver.members(all.map(\.id), answers) {
             return observe(record: record, desired: desired, committed: members)
         }

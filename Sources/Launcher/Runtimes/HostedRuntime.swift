@@ -30,7 +30,11 @@ final class HostedRuntime: ChangeRuntime {
         self.store = store
         self.binary = binary
         // Clients must find a server before and after the change.
-        let servers = store.record.servers + store.interim.servers + store.desired.servers
+        let known = ServerFolder.all(of: store.record, in: store.folder.path)
+        // Each connection to a lost host would wait for its timeout.
+        let servers =
+            known.filter { $0.host.problem == nil }.map(\.server) + store.interim.servers
+            + store.desired.servers
         access = EnsembleAccess(
             try ConnectString(of: servers, in: store.desired), store.credential, of: store.folder)
     }

@@ -37,7 +37,10 @@ package final class SupervisedEnsemble: SupervisedServers {
         for server in ensemble.servers {
             states[server.server.id] =
                 ServerProcess(server).pid != nil
-                ? .running : server.isStoppedOnPurpose ? .stopped : .crashed
+                ? .running
+                : server.isStoppedOnPurpose
+                    ? .stopped
+                    : server.host.problem != nil ? .unreachable : .crashed
         }
         return states
     }

@@ -31,6 +31,32 @@ package enum EnsembleSchema {
               ],
               "default": "process"
             },
+            "supervise": {
+              "type": "boolean",
+              "description": "Whether a supervisor stays in the background and restarts servers."
+            },
+            "repair": {
+              "type": [
+                "boolean",
+                "object"
+              ],
+              "description": "Whether the supervisor replaces a server that stays away.",
+              "additionalProperties": false,
+              "properties": {
+                "after": {
+                  "type": "string",
+                  "default": "10m"
+                },
+                "budget": {
+                  "type": "integer",
+                  "default": 2
+                },
+                "spares": {
+                  "type": "array",
+                  "description": "Hosts, each a name or {host, zone}."
+                }
+              }
+            },
             "docker": {
               "type": "object",
               "description": "For runtime docker.",
@@ -241,6 +267,17 @@ package enum EnsembleSchema {
                   "type": "integer",
                   "minimum": 0,
                   "maximum": 1000000
+                },
+                "zone": {
+                  "type": [
+                    "string",
+                    "integer"
+                  ]
+                },
+                "priority": {
+                  "type": "integer",
+                  "minimum": 0,
+                  "maximum": 1000
                 },
                 "config": {
                   "type": "object",

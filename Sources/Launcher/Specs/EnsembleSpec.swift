@@ -16,6 +16,10 @@ package struct EnsembleSpec: Equatable, Sendable {
     package var servers: [ServerSpec]
     /// Whether the spec gives only the number of servers; it then leaves their ids open.
     package var isCount = false
+    /// The key `supervise`; nil leaves an existing ensemble as it is.
+    package var supervise: Bool?
+    /// When and where the supervisor replaces a lost server; nil if it never does.
+    package var repair: RepairSpec?
     /// The address at which the servers listen for clients, administrators and monitors.
     ///
     /// Nil for an ensemble that is older than this key, and for servers on other machines.
@@ -67,6 +71,11 @@ package struct SSHSettings: Equatable, Sendable {
 }
 
 extension EnsembleSpec {
+    /// Whether a supervisor stays in the background: the spec says so, or has work for one.
+    package var isSupervised: Bool {
+        supervise ?? (hasOwnCA || repair != nil || servers.contains { $0.priority != nil })
+    }
+
     /// Returns the spec with all open values filled in from the existing ensemble.
     ///
     /// A spec that only counts its servers means the existing voting servers, in their order.
@@ -79,6 +88,7 @@ extension EnsembleSpec {
                 spec.servers[place].host = server.host
             }
         }
+        spec.supervise = supervise ?? known.supervise
         spec.listen = listen ?? known.listen
         spec.portBase = portBase ?? known.portBase
         spec.tls = tls ?? known.tls
@@ -145,6 +155,10 @@ package struct ServerSpec: Equatable, Sendable {
     package var group: Int?
     /// The weight of the server's vote; nil if the spec does not set it.
     package var weight: Int?
+    /// The name of the hosts that can fail together with this one.
+    package var zone: String?
+    /// The supervisor lets the voter with the highest one lead; nil counts as 0.
+    package var priority: Int?
     /// Keys of zoo.cfg for this server alone, in the order of the file.
     package var config: [ConfigEntry]
     /// The program or image that the server starts from; nil for the launcher's own.

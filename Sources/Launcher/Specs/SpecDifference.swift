@@ -1,6 +1,7 @@
 // The differences between two specs of one ensemble.
 
 import EnsemblePlan
+import Formats
 
 /// One difference between two specs.
 package struct SpecDifference: Equatable, Sendable {
@@ -12,7 +13,7 @@ package struct SpecDifference: Equatable, Sendable {
         case place
         /// The location of the data.
         case directory
-        /// The way to reach the host, which only the launcher uses.
+        /// A value that only the launcher uses, such as the way to reach the host.
         case reach
         /// A server that only one of the specs has.
         case member
@@ -56,8 +57,15 @@ package struct SpecDifference: Equatable, Sendable {
                 "listen", old.listenAddress(of: before), new.listenAddress(of: server))
             let tls = SettingChange("tls", old.tls?.text ?? "off", new.tls?.text ?? "off")
             let keys = settings + [image, listen, tls].filter { $0.old != $0.new }
+            let supervision = [
+                SettingChange("supervise", old.supervise?.description, new.supervise?.description),
+                SettingChange("repair", old.repair?.json.text, new.repair?.json.text),
+                SettingChange("zone", before.zone, server.zone),
+                SettingChange(
+                    "priority", before.priority?.description, server.priority?.description),
+            ].filter { $0.old != $0.new }.map { (Kind.reach, $0) }
             let own =
-                keys.map { (Kind.setting, $0) }
+                keys.map { (Kind.setting, $0) } + supervision
                 + before.differences(to: server).map { ($0, named($1, old, new)) }
                 + SSHSettings.differences(old.ssh, new.ssh)
             for (kind, change) in own {
@@ -153,6 +161,19 @@ extension SSHSettings {
 }
 
 extension EnsembleSpec {
+    /// Returns this spec with the values of another one that only the supervisor uses.
+    package func supervised(like other: EnsembleSpec) -> EnsembleSpec {
+        var spec = self
+        (spec.supervise, spec.repair) = (other.supervise, other.repair)
+        for (place, own) in servers.enumerated() {
+            let server = other.servers.first { $0.id == own.id } ?? own
+            (spec.servers[place].zone, spec.servers[place].priority) = (
+                server.zone, server.priority
+            )
+        }
+        return spec
+    }
+
     /// Returns this spec with the ssh settings and listening addresses of another one.
     ///
     /// The directory on the hosts stays the same. The servers' own files say where they listen now.

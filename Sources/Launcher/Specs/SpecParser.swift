@@ -5,13 +5,13 @@ import YAML
 /// Parses specs.
 package enum SpecParser {
     package static let keys = [
-        "version", "ensemble", "runtime", "docker", "ssh", "listen", "ports", "tls", "config",
+        "version", "ensemble", "runtime", "docker", "ssh", "supervise", "repair", "listen", "ports",
+        "tls", "config",
         "servers",
     ]
     package static let serverKeys = [
         "id", "host", "clientHost", "listen", "role", "ports", "dataDir", "dataLogDir", "group",
-        "weight",
-        "config",
+        "weight", "zone", "priority", "config",
     ]
     package static let portKeys = [
         "client", "quorum", "election", "admin", "secureClient", "metrics",
@@ -61,6 +61,9 @@ package enum SpecParser {
         } else if case .mapping = root.content {
             reader.note("servers is missing. Add a line such as: servers: 3", at: root)
         }
+        let supervise = reader.flag(fields["supervise"], "supervise")
+        let repair = reader.repair(
+            fields["repair"], runtime, config: config + servers.flatMap(\.config))
         let image = reader.image(fields["docker"], runtime)
         let ssh = reader.ssh(fields["ssh"], runtime)
         let tls = reader.tls(fields["tls"], runtime, configs: servers.map { config + $0.config })
@@ -71,6 +74,7 @@ package enum SpecParser {
         let problems = mistakes.explaining(sorted, isMapping: isMapping)
         guard !problems.contains(where: { $0.severity == .error }) else { return (nil, problems) }
         var spec = EnsembleSpec(name: named, runtime: runtime, config: config, servers: servers)
+        (spec.supervise, spec.repair) = (supervise, repair)
         spec.listen = listen
         spec.portBase = reader.portBase
         spec.image = image

@@ -46,7 +46,7 @@ extension SpecReader {
         let isManual =
             word(fields["certificates"], "certificates", of: ["auto", "manual"]) == "manual"
         var tls = TLSSpec(isManual ? .manual : .auto)
-        if word(fields["plainClients"], "plainClients", of: ["true", "false"]) == "true" {
+        if flag(fields["plainClients"], "plainClients") == true {
             tls.stage = .internalOnly
         }
         if isManual, let other = fields["lifetime"] ?? fields["names"] {

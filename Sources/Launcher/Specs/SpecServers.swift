@@ -115,6 +115,8 @@ extension SpecReader {
             dataDir: dataDir, dataLogDir: dataLogDir, group: group, weight: weight, config: config)
         server.clientHost = clientHost
         server.listen = listen
+        server.zone = token(fields["zone"], "zone")
+        server.priority = integer(fields["priority"], "priority", in: 0...1000)
         return ServerDraft(
             server: server, node: fields["id"] ?? node, ports: portNodes, chosen: chosen)
     }

@@ -9,6 +9,8 @@ extension EnsembleSpec {
         lines.append("runtime: \(runtime)")
         if let image { lines.append("docker: {image: \(SpecText.scalar(image))}") }
         if let ssh { lines.append("ssh: \(SpecText.json(ssh).text)") }
+        if let supervise { lines.append("supervise: \(supervise)") }
+        if let repair { lines.append("repair: \(repair.json.text)") }
         if let listen { lines.append("listen: \(SpecText.scalar(listen))") }
         if let portBase { lines.append("ports: \(portBase)") }
         if let tls { lines.append("tls: \(tls.text)") }
@@ -29,6 +31,8 @@ extension EnsembleSpec {
                 JSONValue.Field("docker", .fields(["image": .string(image)])))
         }
         if let ssh { fields.append(JSONValue.Field("ssh", SpecText.json(ssh))) }
+        if let supervise { fields.append(JSONValue.Field("supervise", .bool(supervise))) }
+        if let repair { fields.append(JSONValue.Field("repair", repair.json)) }
         if let listen { fields.append(JSONValue.Field("listen", .string(listen))) }
         if let portBase { fields.append(JSONValue.Field("ports", .integer(portBase))) }
         if let tls { fields.append(JSONValue.Field("tls", tls.json)) }
@@ -82,6 +86,8 @@ private enum SpecText {
         }
         if let group = server.group { lines.append("    group: \(group)") }
         if let weight = server.weight { lines.append("    weight: \(weight)") }
+        if let zone = server.zone { lines.append("    zone: \(scalar(zone))") }
+        if let priority = server.priority { lines.append("    priority: \(priority)") }
         return lines + config(server.config, indent: "    ")
     }
 
@@ -128,6 +134,10 @@ private enum SpecText {
         }
         if let group = server.group { fields.append(JSONValue.Field("group", .integer(group))) }
         if let weight = server.weight { fields.append(JSONValue.Field("weight", .integer(weight))) }
+        if let zone = server.zone { fields.append(JSONValue.Field("zone", .string(zone))) }
+        if let priority = server.priority {
+            fields.append(JSONValue.Field("priority", .integer(priority)))
+        }
         if !server.config.isEmpty {
             fields.append(JSONValue.Field("config", json(server.config)))
         }

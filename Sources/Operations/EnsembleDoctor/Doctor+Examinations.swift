@@ -18,6 +18,7 @@ extension Doctor {
         facts.findBackups(of: ensemble.folder, in: home)
         facts.readCertificates(of: ensemble)
         return automaticTLS(of: ensemble) + shadowedPorts(of: ensemble) + examine(facts)
+            + supervision(of: ensemble)
     }
 
     /// Examines servers that another tool starts.
@@ -41,7 +42,7 @@ extension Doctor {
         var visit = SpecVisit(spec, file: file, home: home, binary: binary)
         var facts = try await visit.facts()
         facts.readCertificates(of: spec)
-        return examine(facts)
+        return examine(facts) + zones(of: spec)
     }
 
     /// Returns the warnings about the certificates of servers on this machine, and whether one between

@@ -96,6 +96,9 @@ extension QuorumPeer {
     /// Whether this server takes part in an election now, and votes.
     package var isElecting: Bool { activity == .electing }
 
+    /// The servers that are connected to this leader, whether they are synchronized or not.
+    package var learnerIDs: [ServerID] { leader?.learners.map(\.server) ?? [] }
+
     /// The state for four letter words and metrics.
     package var status: QuorumStatus {
         var status = QuorumStatus(

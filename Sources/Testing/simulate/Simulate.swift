@@ -12,7 +12,7 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
-        KIND is --peers, --ensemble, --planned, --recipes, --disasters or --files
+        KIND is --peers, --ensemble, --planned, --recipes, --disasters, --files or --repairs
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -57,6 +57,7 @@ struct Simulate {
             case "--peers": campaign.kinds.append(.peers)
             case "--ensemble": campaign.kinds.append(.ensemble)
             case "--planned": campaign.kinds.append(.planned)
+            case "--repairs": campaign.kinds.append(.repairs)
             case "--recipes": campaign.kinds.append(.recipes)
             case "--disasters": campaign.kinds.append(.disasters)
             case "--files": campaign.kinds.append(.files)

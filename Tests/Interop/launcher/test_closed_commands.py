@@ -69,6 +69,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
         return client.get(path)
     for words, text in [
         (["status"], "3 serving"), (["wait", "--for", "synced"], ""), (["health"], "ready"), (["ls"], "3 of 3"), (["use", "local"], ""),
+        (["supervise", "--detach"], "runs"),
         (["logs"], "secure port"), (["spec"], f"tls: {tls}"), (["plan", spec], "no changes"), (["apply", spec], "nothing to change"),
         (["cli", "create", "/a", "first"], ""), (["lock", "job", "--", "echo", "held"], "held"),
         (["tree", "export", "/a", tmp_path / "tree"], ""), (["history", "/a"], "created"), (["log"], "/a"), (["snapshot"], "/zookeeper"),
@@ -77,7 +78,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
         assert text in do(*words), words
     operator = {"Authorization": "digest " + (tmp_path / "home" / "local" / "operator").read_text().strip()}
     state = urllib.request.Request(do("console", "--print").strip() + "/data/state", headers=operator)
-    eventually(lambda: sum(bool(each["mode"]) for each in json.load(urllib.request.urlopen(state))["servers"]) == 3, 60, every=0.5)
+    eventually(lambda: sum(bool(each["zxid"]) for each in json.load(urllib.request.urlopen(state))["servers"]) == 3, 60, every=0.5)
     assert json.loads(do("top", "--by", "kind", "--once", "--json"))["silent"] == []
     assert [each for each in json.loads(do("doctor", "--json")) if each["code"] != "disk-slow"] == []
     for words in (["elect", "one"], ["watch", "/a"]):
@@ -101,7 +102,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
     do("doctor", tmp_path / "other.yaml")
     del aviary.environment["AVIARY_CLIENT_CONFIGURATION"]
 
-    for line in ["stop 1", "start 1", "wait", "kill 1", "restart 1", "wait", "pause 1", "resume 1", "wait", "leader move 1", "add",
+    for line in ["stop 1", "start 1", "wait", "kill 1", "wait", "restart 1", "wait", "pause 1", "resume 1", "wait", "leader move 1", "add",
                  "scale 5", "remove 4 5", "replace 2"]:
         do(*line.split())
     report = json.loads(do("roll", "--json"))

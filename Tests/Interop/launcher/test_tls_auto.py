@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.ours, pytest.mark.budget(300)]
 
 def spec(launcher: Launcher, tls: str = "", count: int = 3) -> pathlib.Path:
     path = launcher.folder / "local.yaml"
-    path.write_text(f"servers: {count}\nconfig: {{aviary.leaderTimeoutMs: 0}}\n" + (f"tls: {tls}\n" if tls else ""))
+    path.write_text(f"servers: {count}\nsupervise: false\nconfig: {{aviary.leaderTimeoutMs: 0}}\n" + (f"tls: {tls}\n" if tls else ""))
     return path
 
 

@@ -102,7 +102,7 @@ struct ChangeOptions: ParsableArguments {
     /// Carries out a change and shows its result.
     func apply(_ source: DesiredStateSource) async throws {
         try checkCertificates(of: source)
-        let clients = source.clients
+        let (clients, edits) = (source.clients, source.edits)
         source.noteLostAddresses()
         try await apply(
             { settings in
@@ -114,12 +114,16 @@ struct ChangeOptions: ParsableArguments {
             done: { report in
                 source.noteSpecFile()
                 if let wayBack = source.wayBack { Program.note(wayBack) }
+                if report.stepCount == 0, !edits.isEmpty {
+                    return "Done, without a restart: \(edits.text)"
+                }
                 return text(report, source, clientsBefore: clients)
             },
             interrupted: {
                 "interrupted between two steps. To continue: '\(source.resume)'"
                     ++ source.abandonment
             })
+        if source.isLocal { try ensemble.place.home.folder(source.name).adjustSupervisor() }
     }
 
     /// Carries out a change; the caller supplies the final messages, and JSON fields of its own.

@@ -189,6 +189,15 @@ struct DesiredStateSource {
         }
     }
 
+    /// The edits that need no step, because only the launcher and the supervisor use them.
+    var edits: [SpecDifference] {
+        guard case .local(let folder) = ensemble, let record = try? folder.load() else { return [] }
+        let isNewTLS = record.tls != wanted.tls && record.tlsStage == wanted.tlsStage
+        return SpecDifference.between(record, wanted).filter {
+            $0.kind == .reach || isNewTLS && $0.kind == .setting
+        }
+    }
+
     /// Warns if the change takes away every address that clients know.
     func noteLostAddresses() {
         let before = clients

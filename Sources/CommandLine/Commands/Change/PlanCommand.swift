@@ -53,7 +53,16 @@ struct PlanCommand: AsyncParsableCommand {
             }
             // No step is left of the interrupted change: delete its record.
             if spec == nil, plan.entries.isEmpty, plan.obstacle == nil { source.finish() }
-            options.output.show(plan.json(ensemble: name), plan.text(ensemble: name))
+            let zones = source.wanted.zones.isEmpty ? nil : source.wanted.criticalZones()
+            options.output.show(
+                plan.json(ensemble: name).setting(
+                    "criticalZones", zones.map { .list($0.map { .string($0) }) }),
+                plan.text(ensemble: name) + (source.wanted.zoneSummary().map { "\n" + $0 } ?? ""))
+            if plan.entries.isEmpty, !source.edits.isEmpty {
+                Program.note(
+                    "These edits need no step, and \(run: .apply) adopts them: \(source.edits.text)"
+                )
+            }
             if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
             if !plan.entries.isEmpty { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
         }

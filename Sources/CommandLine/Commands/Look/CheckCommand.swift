@@ -24,6 +24,9 @@ struct CheckCommand: AsyncParsableCommand {
             let (read, warningCount) = try SpecFile.examine(spec)
             let findings = try await Doctor.check(
                 read, file: spec, in: place.home, binary: Program.path)
+            if !output.json, read.criticalZones().isEmpty, let line = read.zoneSummary() {
+                Program.show(line)
+            }
             try FindingText(findings, shownBefore: warningCount).show(output)
         }
     }

@@ -26,9 +26,11 @@ struct StatusCommand: AsyncParsableCommand {
                 try running.map(StatusSource.init(external:)) ?? StatusSource(spec, ensemble)
             if watch { return LiveView(output, isAboutLoad: false, look: found.look).run() }
             let status = found.look()
+            let details = StatusDetails(found, status)
             output.show(
-                status.json(),
+                status.json().adding(details.fields),
                 StatusTable(status).text(width: Program.size?.width, isColoured: Program.isColoured)
+                    + details.lines.map { "\n" + $0 }.joined()
             )
             for line in found.own?.unreachable() ?? [] { Program.note(line) }
             found.own?.noteUnfinishedChange()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Ensembles
 import Messages
+import Supervision
 
 /// The subcommand `aviary down [--purge]`.
 struct DownCommand: ParsableCommand {
@@ -32,6 +33,7 @@ struct DownCommand: ParsableCommand {
             var left: [String] = []
             var chosen: (own: [String], former: [String]) = ([], [])
             let stopped = try found.exclusively(for: "down") { found in
+                found.folder.stopSupervisor()
                 if found.spec.runtime == .process { chosen = found.chosenDirectories }
                 let stopped = try found.stopShowingProgress(nil, interruption)
                 found.dismantle()
@@ -50,6 +52,11 @@ struct DownCommand: ParsableCommand {
                         + (!purge ? "" : left.isEmpty ? ", and its data is gone" : ", and purged"))
             if !purge { Program.note("To start it again: \(run: .up, "--ensemble", name)") }
             for line in left { Program.note(line) }
+            let service = SupervisorService(found.folder, binary: Program.path)
+            if purge, (try? service.uninstall()) == nil {
+                Program.note(
+                    "Its service is left. As root, type: systemctl disable \(service.name)")
+            }
             if purge { noteOutside(chosen, left: found.chosenDirectories.own) }
         }
     }

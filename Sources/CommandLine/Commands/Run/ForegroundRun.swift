@@ -1,8 +1,7 @@
 import Ensembles
 import Messages
-import Reconciler
-import Runtimes
 import ServerHosts
+import Supervision
 
 /// `aviary up` in the foreground: shows the logs, runs the supervisor, and stops all servers at the end.
 struct ForegroundRun {
@@ -10,8 +9,8 @@ struct ForegroundRun {
 
     /// Returns when all servers are stopped, by a signal or by another command.
     func run(until interruption: Interruption) async throws {
-        let (servers, thread) = (SupervisedEnsemble(ensemble), OwnThread("supervisor"))
-        let supervisor = Supervisor(servers, clock: thread, tell: ForegroundRun.show)
+        ensemble.folder.stopSupervisor()
+        let supervisor = SupervisorRun(ensemble) { Program.note($0) }
         var ids = ensemble.spec.servers.map(\.id)
         var log = MergedLog(ensemble.servers, isColoured: Program.isColoured, fromStart: false)
         while !interruption.wait(milliseconds: 50) {
@@ -20,29 +19,22 @@ struct ForegroundRun {
             // does.
             guard Program.isRead() else { break }
             switch await supervisor.pass() {
-            case .again: servers.renewCertificates { Program.note($0) }
+            case .active, .standby: break
             case .allStopped: return Program.note("all servers were stopped by another command")
             case .removed:
                 return Program.note("\(ensemble.folder.name) was removed by another command")
             }
-            guard servers.ensemble.spec.servers.map(\.id) != ids else { continue }
-            ids = servers.ensemble.spec.servers.map(\.id)
+            guard supervisor.ensemble.spec.servers.map(\.id) != ids else { continue }
+            ids = supervisor.ensemble.spec.servers.map(\.id)
             log = MergedLog(
-                servers.ensemble.servers, isColoured: Program.isColoured, fromStart: false)
+                supervisor.ensemble.servers, isColoured: Program.isColoured, fromStart: false)
         }
         if !interruption.hasCome { interruption.note() }
         Program.note("stopping \(ids.count) servers")
+        await supervisor.end()
         try stop()
         for line in log.newLines() { print(line.text) }
         _ = Program.isRead()
-    }
-
-    private static func show(_ event: Supervisor.Event) {
-        switch event {
-        case .crashed(let id, let ending, let delay):
-            Program.note("server \(id) \(ending); aviary starts it again in \(delay) s" as Message)
-        case .notRestarted(let error): Program.note("aviary: " ++ error.message)
-        }
     }
 
     private func stop() throws {

@@ -29,7 +29,11 @@ struct ServerOptions: ParsableArguments {
         let loss = remedy == nil ? nil : found.announceLoss(ids)
         var missed: [Int] = []
         for server in found.servers where ids.contains(server.server.id) {
-            if try !ServerProcess(server).signal(signal) { missed.append(server.server.id) }
+            guard try ServerProcess(server).signal(signal) else {
+                missed.append(server.server.id)
+                continue
+            }
+            found.folder.setHeld(signal == .stop, server.server.id)
         }
         let unreachable = found.unreachable(among: missed)
         report(found, ids.filter { !missed.contains($0) }, done)

@@ -25,6 +25,7 @@ struct StartCommand: ParsableCommand {
             }
             try servers.checkAlive(ensemble, started)
             servers.report(ensemble, started, "started")
+            try ensemble.folder.adjustSupervisor()
         }
     }
 }

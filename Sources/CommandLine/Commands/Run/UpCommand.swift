@@ -5,6 +5,7 @@ import Ensembles
 import Formats
 import Messages
 import Specs
+import Supervision
 import SystemCalls
 
 /// The subcommand `aviary up [SPEC] [-n 3] [--detach]`.
@@ -48,6 +49,9 @@ struct UpCommand: AsyncParsableCommand {
     @Flag(
         name: .long, help: "Require TLS and client certificates, as with 'tls: auto' in the spec.")
     var secure = false
+
+    @Flag(name: .long, help: "With --detach: leave a supervisor that restarts servers that die.")
+    var supervise = false
 
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
@@ -102,9 +106,15 @@ struct UpCommand: AsyncParsableCommand {
             }
             chosen.noteUnfinishedChange()
             try makeCurrent(chosen.folder.name)
-            if chosen.spec.hasOwnCA {
-                CommandHints.concern(folder.name, in: ensemble.place.home)
-                TLSCommand.introduce(chosen.folder, isDetached: detach)
+            CommandHints.concern(folder.name, in: ensemble.place.home)
+            if detach { try folder.adjustSupervisor() }
+            let isAlone = detach && folder.supervisor == nil
+            if chosen.spec.hasOwnCA { TLSCommand.introduce(folder, isUnsupervised: isAlone) }
+            if isAlone {
+                let what =
+                    chosen.spec.runtime == .process
+                    ? "Nothing restarts a server that dies" : "No supervisor runs"
+                Program.note("\(what). To change that: \(run: .up, "--detach", "--supervise")")
             }
             if detach { return }
             if started.isEmpty {
@@ -239,6 +249,7 @@ struct UpCommand: AsyncParsableCommand {
             if let count, count % 2 == 0 { Program.note(EnsembleSpec.costOfEven(count)) }
             spec = spec.closedByDefault()
         }
+        if supervise { spec.supervise = true }
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)
     }
 

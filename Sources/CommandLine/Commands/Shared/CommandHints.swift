@@ -13,7 +13,7 @@ enum CommandHints {
     private static let ofOneEnsemble: Set<Remedy.Subcommand> = [
         .add, .apply, .cli, .console, .doctor, .down, .kill, .leader, .leaderMove, .logs, .pause,
         .plan, .recover, .remove, .replace, .restart, .resume, .roll, .scale, .spec, .start,
-        .status, .stop, .tlsClient, .tlsRenew, .tlsReplaceCA, .top, .up, .wait,
+        .status, .stop, .supervise, .tlsClient, .tlsRenew, .tlsReplaceCA, .top, .up, .wait,
     ]
 
     /// Records that this run is about the ensemble `name` in `home`.

@@ -151,10 +151,10 @@ struct TLSCommand: ParsableCommand {
     }
 
     /// Tells after a start how applications connect, and what renews the certificates.
-    static func introduce(_ folder: EnsembleFolder, isDetached: Bool) {
+    static func introduce(_ folder: EnsembleFolder, isUnsupervised: Bool) {
         Program.note("Give each application a certificate: \(run: .tlsClient, "NAME")")
         let holders = (try? CertificateKeeper(folder).observe(asking: false).holders) ?? []
-        guard isDetached, let end = holders.compactMap(\.stored?.end).min() else { return }
+        guard isUnsupervised, let end = holders.compactMap(\.stored?.end).min() else { return }
         Program.note(
             "The servers' certificates expire at \(time(end)). To renew them in time, let cron run: "
                 ++ "\(run: .tlsRenew, "--ensemble", folder.name)")

@@ -10,7 +10,7 @@ package import Specs
 /// It begins with the recorded spec, or with the desired spec of an interrupted change.
 package struct DesiredState {
     /// The desired spec.
-    package private(set) var spec: EnsembleSpec
+    package internal(set) var spec: EnsembleSpec
     /// The recorded spec, and what an interrupted change has left open.
     let record: EnsembleSpec
     private let unfinished: [SpecDifference]
@@ -18,7 +18,7 @@ package struct DesiredState {
     private var usedIDs: Set<Int>
     /// Ids of former members whose files still exist, and the specs of those servers.
     private let formerIDs: [Int]
-    private let former: [ServerSpec]
+    let former: [ServerSpec]
     /// The ids of the servers that replace former members, by the id in the spec.
     ///
     /// The spec file keeps its old ids.
@@ -85,7 +85,10 @@ package struct DesiredState {
             id: 0, host: sibling?.host ?? "localhost", isObserver: isObserver,
             ports: sibling?.ports ?? Ports(place: 0), arePortsChosen: false)
         model.listen = sibling?.listen
-        for _ in 0..<count { try add(model) }
+        for _ in 0..<count {
+            model.zone = spec.emptiestZone
+            try add(model)
+        }
     }
 
     /// Adds a new server with the settings of `model`.
@@ -117,7 +120,7 @@ package struct DesiredState {
 
     /// Returns the next id that no server has or had and that does not conflict with the existing
     /// ids.
-    private mutating func nextID() throws(LauncherError) -> Int {
+    mutating func nextID() throws(LauncherError) -> Int {
         let next = (usedIDs.max() ?? 0) + 1
         let others = (spec.servers + record.servers).map { ServerID(Int64($0.id)) }
         let types = spec.config.last { $0.key == "extendedTypesEnabled" }?.value.lowercased()

@@ -25,6 +25,7 @@ struct Replacements: Equatable {
         }
         var free = known.servers.filter { !named.contains($0.id) }
         let likenesses: [(ServerSpec, ServerSpec) -> Bool] = [
+            { $0.isSet(like: $1) && $0.zone == $1.zone && $0.priority == $1.priority },
             { $0.isSet(like: $1) }, { $0.isObserver == $1.isObserver }, { _, _ in true },
         ]
         for isAlike in likenesses {
@@ -57,6 +58,8 @@ extension ServerSpec {
         }
         server.id = member.id
         keep(\.host)
+        keep(\.zone)
+        keep(\.listen)
         keep(\.dataDir)
         keep(\.dataLogDir)
         keep(\.ports.client)

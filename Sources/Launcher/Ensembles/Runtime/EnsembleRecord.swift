@@ -10,6 +10,8 @@ package enum EnsembleRecord {
         var lines = ["runtime \(spec.runtime)"]
         if let image = spec.image { lines.append("image \(image)") }
         if let ssh = spec.ssh { lines += text(of: ssh) }
+        if let supervise = spec.supervise { lines.append("supervise \(supervise)") }
+        if let repair = spec.repair { lines.append("repair \(repair.json.text)") }
         if let listen = spec.listen { lines.append("listen \(listen)") }
         if let base = spec.portBase { lines.append("ports \(base)") }
         if let tls = spec.tls { lines.append("tls " + tls.words.joined(separator: " ")) }
@@ -29,6 +31,8 @@ package enum EnsembleRecord {
             if let binary = server.binary { lines.append("binary \(server.id) \(binary)") }
             if let listen = server.listen { lines.append("listen \(server.id) \(listen)") }
             if let mark = server.rollMark { lines.append("roll \(server.id) \(mark)") }
+            if let zone = server.zone { lines.append("zone \(server.id) \(zone)") }
+            if let priority = server.priority { lines.append("priority \(server.id) \(priority)") }
             if let group = server.group { lines.append("group \(server.id) \(group)") }
             if let weight = server.weight { lines.append("weight \(server.id) \(weight)") }
         }
@@ -74,6 +78,8 @@ package enum EnsembleRecord {
         }
         switch words[0] {
         case "runtime": spec.runtime = RuntimeKind(rawValue: String(words[1])) ?? .process
+        case "supervise": spec.supervise = words[1] == "true"
+        case "repair": spec.repair = RepairSpec.parse(String(line.dropFirst("repair ".count)))
         case "image": spec.image = String(line.dropFirst("image ".count))
         case "listen": if words.count == 2 { spec.listen = String(words[1]) }
         case "ports": spec.portBase = Int(words[1])
@@ -104,6 +110,8 @@ package enum EnsembleRecord {
         switch words[0] {
         case "dataDir": spec.servers[place].dataDir = String(rest)
         case "dataLogDir": spec.servers[place].dataLogDir = String(rest)
+        case "zone": spec.servers[place].zone = String(rest)
+        case "priority": spec.servers[place].priority = Int(rest)
         case "group": spec.servers[place].group = Int(rest)
         case "weight": spec.servers[place].weight = Int(rest)
         case "binary": spec.servers[place].binary = String(rest)

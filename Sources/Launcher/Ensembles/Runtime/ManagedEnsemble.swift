@@ -258,6 +258,7 @@ package struct ManagedEnsemble {
         // history.
         guard !folder.isGone else { throw folder.removal }
         let server = servers[place]
+        folder.setHeld(false, id)
         guard try server.host.look(server) == nil else { return false }
         try settleHistory()
         let sockets = try reserve(place, mayMove: false, isRestart: server.state == .member)
@@ -293,6 +294,7 @@ package struct ManagedEnsemble {
     ) throws {
         try CertificateKeeper(folder).prepare(server)
         try? server.fileSystem.remove(server.stoppedPath)
+        folder.setHeld(false, server.server.id)
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)

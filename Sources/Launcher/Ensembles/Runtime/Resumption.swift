@@ -61,7 +61,7 @@ package struct Resumption: Equatable, Sendable {
         guard !found.isAnyRunning else {
             // The servers do not know how their hosts are reached, so such edits take effect at
             // once.
-            spec = known.reached(like: edited)
+            spec = known.reached(like: edited).supervised(like: edited)
             left = all.filter { $0.kind != .reach }
             taken = all.filter { $0.kind == .reach }
             return

@@ -18,6 +18,8 @@ package struct AskedServer {
     var pid: Int32?
     /// The server in the ensemble's configuration, if there are no files.
     var member: Member?
+    /// Whether the question is skipped if the host does not answer, so that it delays no other one.
+    package var needsProcess = false
 
     /// Creates a server with what is known about it.
     package init(
@@ -33,7 +35,9 @@ package struct AskedServer {
     ///
     /// A server that does not run is not asked. If its host cannot be reached, the launcher does not
     /// know whether the server runs, so it asks.
-    var mayAnswer: Bool { files == nil || pid != nil || files?.host.problem != nil }
+    var mayAnswer: Bool {
+        files == nil || pid != nil || !needsProcess && files?.host.problem != nil
+    }
 
     /// Whether a signal has paused its process.
     ///

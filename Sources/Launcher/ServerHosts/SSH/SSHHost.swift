@@ -1,6 +1,7 @@
 // Servers on another host, reached by ssh. Their files are used like local ones. A service at the
 // other end (HostService) controls their processes.
 
+import Dispatch
 package import Messages
 package import ServerProbes
 import Specs
@@ -20,6 +21,8 @@ package final class SSHHost: ServerHost {
         /// The reason why there is no connection.
         var problem: String?
         var triedAt = -100.0
+        /// Whether the last attempt to connect has failed.
+        var isDown = false
     }
 
     init(_ host: String, _ settings: SSHSettings) {
@@ -91,6 +94,11 @@ package final class SSHHost: ServerHost {
             // Many questions can follow each other. Do not let each one wait for a host that is
             // down.
             if let problem = state.problem, now - state.triedAt < 5 { throw LauncherError(problem) }
+            if let problem = state.problem, state.isDown {
+                state.triedAt = .infinity
+                DispatchQueue(label: "ssh").async { self.probe() }
+                throw LauncherError(problem)
+            }
             state.triedAt = now
             do throws(LauncherError) {
                 let path = settings.binary ?? SSHHost.ownProgram
@@ -98,7 +106,7 @@ package final class SSHHost: ServerHost {
                 state.connection = try HostConnection(host, settings, program: program)
                 state.problem = nil
             } catch {
-                state.problem = error.description
+                (state.problem, state.isDown) = (error.description, true)
                 // The attempt may have taken longer than the pause after it.
                 state.triedAt = MonotonicClock.seconds()
                 throw error
@@ -115,6 +123,14 @@ package final class SSHHost: ServerHost {
             state.problem = "\(host): \(error.description)"
             state.triedAt = MonotonicClock.seconds()
             throw error
+        }
+    }
+
+    /// Finds out whether a host that was down answers again, while no question waits for it.
+    private func probe() {
+        let isDown = obstacle != nil
+        state.withLock {
+            ($0.isDown, $0.triedAt) = (isDown, isDown ? MonotonicClock.seconds() : -100)
         }
     }
 

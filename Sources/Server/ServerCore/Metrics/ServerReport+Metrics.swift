@@ -101,6 +101,11 @@ extension ServerReport {
             ("last_proposal_size", sizes.last), ("max_proposal_size", sizes.max),
             ("min_proposal_size", sizes.min),
         ]
-        return values.map { MetricSample($0.0, .gauge($0.1)) }
+        let ids = Set(learnerIDs).sorted().map(\.description).joined(separator: ",")
+        // Only the supervisor of the launcher's own ensembles needs the ids.
+        let own =
+            settings.description.reportsLearners
+            ? [MetricSample("learner_ids", .text("[\(ids)]"))] : []
+        return values.map { MetricSample($0.0, .gauge($0.1)) } + own
     }
 }

@@ -183,6 +183,9 @@ package final class Replica {
         (role, lastZxid, peer?.status)
     }
 
+    /// The servers that are connected to this one as their leader.
+    package var learnerIDs: [ServerID] { peer?.learnerIDs ?? [] }
+
     var tree: DataTree { database.tree }
 
     /// The last transaction applied.

@@ -138,6 +138,8 @@ package struct ServerDescription: Sendable {
     package var secureClientPort: Int32 = -1
     /// Whether `mntr` names the clients without TLS.
     package var reportsPlainClients = false
+    /// Whether `mntr` of a leader names its learners.
+    package var reportsLearners = false
     /// The backlog of the client port (`clientPortListenBacklog`); -1 if it is not set.
     package var clientPortListenBacklog: Int32 = -1
     /// The absolute path of the snapshots, with `version-2`.

@@ -19,6 +19,7 @@ struct ServerReport {
     var lastZxid: Zxid { server.lastZxid }
     /// The state of the quorum peer; nil on a standalone server.
     var quorum: QuorumStatus? { server.peer?.status }
+    var learnerIDs: [ServerID] { server.learnerIDs }
     var observers: [LearnerFigures] { server.peer?.observerFigures ?? [] }
 
     var tree: DataTree { server.tree }

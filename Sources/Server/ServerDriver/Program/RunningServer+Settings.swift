@@ -82,6 +82,7 @@ extension RunningServer {
         let configuration = files.configuration
         description.secureClientPort = configuration.secureClientPort.map { Int32($0) } ?? -1
         if let port = files.plainPort { description.clientPort = Int32(port) }
+        description.reportsLearners = configuration.ensemble != nil
         description.reportsPlainClients = configuration.plainClients == .report
         description.clientPortListenBacklog = files.configuration.listenBacklog
         description.dataDirectory = directories.snapshots

@@ -22,6 +22,9 @@ extension EnsembleSimulation {
                 inspect(number)
             } else if clients[number].isOperator {
                 operate(number)
+            } else if admin is SupervisedRepairs, random.chance(7, in: 8) {
+                // Most of such a run is waiting time.
+                break
             } else if admin != nil, isCalm, random.chance(3, in: 4) {
                 // Write less, so that a learner can catch up even if the leader reads the log from
                 // a slow disk.

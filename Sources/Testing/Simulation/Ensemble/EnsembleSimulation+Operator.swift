@@ -36,6 +36,12 @@ package struct SimulatedEnsembleView: Sendable {
     package let servers: [SimulatedServerView]
     /// The number of followers that the leader counts as synchronized.
     package let syncedLearners: Int
+    /// The servers that are connected to the leader.
+    let learners: [ServerID]
+    /// The time, and until when the network was last impaired, in seconds.
+    let now: Double, impairedUntil: Double
+    /// Whether the faults have ended.
+    let isCalm: Bool
 }
 
 /// A step that an operator can take.
@@ -46,6 +52,8 @@ package enum SimulatedStep: Sendable {
     case restart(ServerID)
     /// Stops a server permanently and keeps its files aside.
     case retire(ServerID)
+    /// Ends a server together with its host.
+    case lose(ServerID)
     case reconfigure(joining: Member?, leaving: ServerID?)
     case handOver(to: ServerID)
     /// Sends an ordinary write.
@@ -105,6 +113,7 @@ extension EnsembleSimulation {
 
     private func view(_ committed: Membership) -> SimulatedEnsembleView {
         var learners = 0
+        var ids: [ServerID] = []
         let known = servers.filter { $0.replica != nil || $0.isKnown }
         let all = known.map { server in
             let shown = server.replica?.shown
@@ -113,6 +122,7 @@ extension EnsembleSimulation {
             case .leading:
                 mode = "leader"
                 let status = shown?.status
+                ids += server.replica?.learnerIDs ?? []
                 learners =
                     (status?.syncedFollowers ?? 0) + (status?.syncedNonVotingFollowers ?? 0)
             case .following: mode = "follower"
@@ -126,7 +136,9 @@ extension EnsembleSimulation {
                 files: isMember ? .member : server.hasJoined ? .former : .joiner)
         }
         return SimulatedEnsembleView(
-            committed: committed, servers: all, syncedLearners: learners)
+            committed: committed, servers: all, syncedLearners: learners, learners: ids,
+            now: Double(now) / 1e6,
+            impairedUntil: Double(network.isImpaired ? now : impairedUntil) / 1e6, isCalm: isCalm)
     }
 
     private func carryOut(_ step: SimulatedStep, _ committed: Membership, _ number: Int) {
@@ -147,6 +159,10 @@ extension EnsembleSimulation {
             guard let host = host(of: id) else { return }
             end(host)
             servers[host].isKnown = false
+            servers[host].isRetired = true
+        case .lose(let id):
+            guard let host = host(of: id) else { return }
+            crash(host)
             servers[host].isRetired = true
         case .reconfigure(let joining, let leaving):
             let line = joining.map { "server.\($0.id)=\($0)" }
@@ -182,6 +198,7 @@ extension SimulatedStep {
         case .stop: "stop"
         case .restart: "restart"
         case .retire: "retire"
+        case .lose: "lose"
         case .reconfigure: "reconfigure"
         case .handOver: "hand-over"
         case .write: "write"

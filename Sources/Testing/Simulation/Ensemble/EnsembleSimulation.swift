@@ -119,7 +119,8 @@ package final class EnsembleSimulation {
         self.limits = limits
         self.admin = admin
         // A planned change has many steps, and faults must be able to occur between all of them.
-        self.chaosTime = chaosTime ?? (admin == nil ? 5_000_000 : 12_000_000)
+        self.chaosTime =
+            chaosTime ?? (admin == nil || admin is SupervisedRepairs ? 5_000_000 : 12_000_000)
         self.startTime = startTime
         self.isTraced = isTraced
         self.naming = naming
@@ -138,7 +139,10 @@ package final class EnsembleSimulation {
         }
         self.membership = Membership(version: 0, members: members)
         self.schedule = FaultSchedule(
-            EnsembleSimulation.faultKinds + repeatElement(.lostFiles, count: losesFiles ? 12 : 0),
+            admin is SupervisedRepairs
+                ? SupervisedRepairs.faults
+                : EnsembleSimulation.faultKinds
+                    + repeatElement(.lostFiles, count: losesFiles ? 12 : 0),
             random: random.fork(), limits: limits)
         self.restlessness = [1, 1, 5, 20][random.below(4)]
         // The steps of a planned change are tested, so its servers take fewer snapshots.
@@ -332,7 +336,10 @@ package final class EnsembleSimulation {
 
     func fail(_ reason: String) {
         if failure == nil {
-            let usual = losesFiles ? "files" : admin == nil ? "ensemble" : "planned"
+            let usual =
+                losesFiles
+                ? "files"
+                : admin == nil ? "ensemble" : admin is SupervisedRepairs ? "repairs" : "planned"
             let kind = disasters != nil ? "disasters" : usual
             failure = "\(kind) seed \(seed), \(now) us: \(reason)"
             trace { reason }

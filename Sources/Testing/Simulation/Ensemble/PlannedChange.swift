@@ -51,7 +51,7 @@ package final class PlannedChange: SimulatedOperator {
             (reconciler, runtime.confirmedVersion) = (nil, nil)
             deathCount += 1
         }
-        let view = view(seen)
+        let view = Self.view(seen)
         guard let goal = goal ?? nextGoal(view) else { return nil }
         self.goal = goal
         (runtime.view, runtime.step) = (view, nil)
@@ -65,7 +65,7 @@ package final class PlannedChange: SimulatedOperator {
         }
         guard let step = runtime.step else { return .wait }
         check(step, view)
-        return carriedOut(step)
+        return Self.carriedOut(step)
     }
 
     /// The first error of the run; nil if all changes succeeded and no step cost the majority.
@@ -109,7 +109,7 @@ package final class PlannedChange: SimulatedOperator {
         return Membership(version: 0, members: members.sorted { $0.id < $1.id })
     }
 
-    private func view(_ seen: SimulatedEnsembleView) -> EnsembleView {
+    static func view(_ seen: SimulatedEnsembleView) -> EnsembleView {
         let last = seen.servers.first { $0.mode == "leader" }?.lastZxid
         let others = seen.servers.count { $0.mode == "follower" }
         let servers = seen.servers.map { server in
@@ -150,7 +150,7 @@ package final class PlannedChange: SimulatedOperator {
         }
     }
 
-    private func carriedOut(_ step: ChangeStep) -> SimulatedStep {
+    static func carriedOut(_ step: ChangeStep) -> SimulatedStep {
         switch step {
         case .awaitQuorum, .awaitSync, .replaceAll: .wait
         case .start(let id): .start(id)

@@ -17,9 +17,10 @@ final class SimulatedRuntime: ServerRuntime, EnsembleStore, AdminSession, Launch
     /// The simulated operator has no timeout.
     let now = 0.0
 
-    func makeReconciler(to members: Membership) -> Reconciler {
+    func makeReconciler(to members: Membership, absent: Set<ServerID> = []) -> Reconciler {
         var settings = ChangeSettings()
         settings.isOutageAccepted = true
+        settings.absent = absent
         return Reconciler(
             to: members, runtime: self, store: self, session: self, clock: self, settings: settings)
     }

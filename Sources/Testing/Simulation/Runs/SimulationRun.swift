@@ -14,6 +14,8 @@ package struct SimulationRun: Sendable {
         case disasters
         /// Complete servers that also lose whole logs and snapshots.
         case files
+        /// Complete servers that reboot or lose their host, and two supervisors that repair them.
+        case repairs
     }
 
     /// The result of a run.
@@ -74,10 +76,12 @@ package struct SimulationRun: Sendable {
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
                 counts: simulation.counts)
-        case .ensemble, .planned, .recipes, .disasters, .files:
+        case .ensemble, .planned, .recipes, .disasters, .files, .repairs:
             let simulation = EnsembleSimulation(
                 seed: seed, limits: limits, isTraced: isTraced,
-                operator: kind == .planned ? PlannedChange(seed: seed) : nil,
+                operator: kind == .planned
+                    ? PlannedChange(seed: seed)
+                    : kind == .repairs ? SupervisedRepairs(seed: seed) : nil,
                 guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters,
                 losesFiles: kind == .files)
             let failure = simulation.run()

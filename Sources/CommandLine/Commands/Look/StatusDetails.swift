@@ -1,0 +1,22 @@
+import Ensembles
+import Formats
+import Supervision
+
+/// What `status` shows below its table: the zones, and the supervisor.
+struct StatusDetails {
+    private(set) var fields: [JSONValue.Field] = []
+    private(set) var lines: [String] = []
+
+    init(_ source: StatusSource, _ status: EnsembleStatus) {
+        let down = Set(status.servers.filter { [nil, "read-only"].contains($0.mode) }.map(\.id))
+        if let spec = source.own?.spec ?? source.external, let line = spec.zoneSummary(down: down) {
+            fields.append(
+                .init("criticalZones", .list(spec.criticalZones(down: down).map { .string($0) })))
+            if status.quorum.mayFail != nil { lines.append(line) }
+        }
+        guard let own = source.own else { return }
+        let state = SupervisorState(own.folder)
+        fields.append(.init("supervisor", state.json))
+        if own.spec.isSupervised || state.pid != nil { lines += state.lines.map(Program.text) }
+    }
+}

@@ -1,0 +1,99 @@
+import ArgumentParser
+import Ensembles
+import Messages
+import Supervision
+import SystemCalls
+
+/// The subcommand `aviary supervise`.
+struct SuperviseCommand: AsyncParsableCommand {
+    enum Action: String, EnumerableFlag {
+        case detach, install, uninstall, clear, background
+
+        static func help(for action: Action) -> ArgumentHelp? {
+            switch action {
+            case .detach: "Leave the supervisor in the background, until 'aviary down'."
+            case .install: "Install it as a systemd service that starts at boot."
+            case .uninstall: "Remove that service."
+            case .clear: "Allow repairs again, after one has failed or the budget was used up."
+            case .background: .private
+            }
+        }
+    }
+
+    static let configuration = CommandConfiguration(
+        commandName: "supervise", abstract: "Keep an ensemble running, also after a reboot.",
+        discussion: """
+            The supervisor restarts servers that die. As far as the spec asks for it, it renews \
+            certificates, runs the backup, replaces lost servers and moves the leader. The servers do \
+            not depend on it: Ctrl-C ends only the supervisor.
+            """)
+
+    @Flag var action: Action?
+
+    @OptionGroup var ensemble: EnsembleOptions
+
+    func run() async throws {
+        try await Program.run {
+            let found = try ensemble.find()
+            let service = SupervisorService(found.folder, binary: Program.path)
+            switch action {
+            case nil, .background: try await supervise(found)
+            case .detach:
+                Program.show(
+                    "The supervisor runs (process \(try found.folder.startSupervisor(binary: Program.path)))"
+                )
+            case .install:
+                try service.install()
+                Program.show("\(service.name) runs, and starts at each boot")
+            case .uninstall:
+                try service.uninstall()
+                Program.show(
+                    "\(found.folder.name) has no service now. Its servers stay as they are")
+            case .clear:
+                try found.folder.allowRepairs()
+                Program.show("The supervisor may repair \(found.folder.name) again")
+            }
+        }
+    }
+
+    private func supervise(_ found: ManagedEnsemble) async throws {
+        let (interruption, isBackground) = (Interruption(), action == .background)
+        let log = found.folder.supervisorLogPath
+        let say: @Sendable (Message) -> Void = { message in
+            // A server that never starts adds lines for ever.
+            if isBackground, FileStatus(log)?.size ?? 0 > 8 << 20 {
+                Descriptor.overwrite(Descriptor.standardError, with: "")
+            }
+            Program.note("\(SupervisorState.time) \(message)" as Message)
+        }
+        let run = SupervisorRun(found, isBackground: isBackground, say: say)
+        var last: SupervisorRun.PassResult?
+        repeat {
+            let result = await run.pass()
+            switch result {
+            case .removed: throw found.folder.removal
+            case .standby where isBackground: if found.folder.supervisor != nil { return }
+            case _ where result == last: break
+            case .standby:
+                say("another supervisor is active. This one takes over when that one ends")
+            case .allStopped: say("all servers of \(found.folder.name) were stopped, and stay so")
+            case .active: say("supervising \(found.folder.name)")
+            }
+            last = result
+        } while !interruption.wait(milliseconds: 500)
+        await run.end()
+    }
+}
+
+extension EnsembleFolder {
+    /// Starts or ends the supervisor in the background, as the record says.
+    func adjustSupervisor() throws {
+        guard let spec = try load() else { return }
+        if spec.supervise == false { stopSupervisor() }
+        guard spec.isSupervised, supervisor == nil else { return }
+        let pid = try startSupervisor(binary: Program.path)
+        Program.note(
+            "A supervisor looks after \(name) (process \(pid)). To start it at each boot: "
+                ++ "\(run: .supervise, "--install")")
+    }
+}

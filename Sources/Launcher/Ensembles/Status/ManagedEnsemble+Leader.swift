@@ -1,0 +1,48 @@
+// What a supervisor must know without a connection to the hosts: one of them may hang.
+
+package import EnsemblePlan
+import ServerHosts
+import ServerProbes
+import SystemCalls
+
+extension ManagedEnsemble {
+    /// Asks the leader for the servers that it hears; `last` is the server that led the last time.
+    ///
+    /// - Returns: Nil if no leader of this ensemble tells that.
+    package func leaderReport(last: Int?) -> LeaderReport? {
+        let all = ServerFolder.all(of: spec, in: folder.path)
+        for asked in [all.filter { $0.server.id == last }, all] {
+            for (server, answer) in zip(asked, ProbeAddress.ask("mntr", asked.map(\.clientPlace))) {
+                guard let ids = ServerFigures(answer)["zk_learner_ids"] else { continue }
+                // Another ensemble may have taken the port.
+                let settings = ProbeAddress.ask("conf", [server.clientPlace])[0] ?? ""
+                if server.isDataDirectory(shownIn: settings) == false { continue }
+                return LeaderReport(
+                    leader: server.server.id,
+                    learners: ids.split { !$0.isNumber }.compactMap { Int($0) })
+            }
+        }
+        return nil
+    }
+
+    /// Returns those of the servers that serve clients; an observer may follow a follower.
+    package func serving(among ids: [Int]) -> [Int] {
+        let asked = ServerFolder.all(of: spec, in: folder.path).filter {
+            ids.contains($0.server.id)
+        }
+        let answers = FourLetterClient.ask(
+            asked.map { .init("srvr", at: $0.clientPlace) }, milliseconds: 500)
+        return zip(asked, answers).filter { ![nil, "read-only"].contains(ServerSummary($1).mode) }
+            .map(\.0.server.id)
+    }
+}
+
+extension EnsembleFolder {
+    /// Whether a person has stopped or paused this server; its own files cannot tell while its host is off.
+    package func isHeld(_ id: Int) -> Bool { FileStatus("\(path)/held-\(id)") != nil }
+
+    package func setHeld(_ isHeld: Bool, _ id: Int) {
+        guard isHeld else { try? Files.removeFile("\(path)/held-\(id)"); return }
+        try? LauncherFile.write("", to: "\(path)/held-\(id)")
+    }
+}

@@ -1,0 +1,194 @@
+import AviaryRecords
+import Dispatch
+import EnsemblePlan
+import Ensembles
+import Messages
+import Reconciler
+import Runtimes
+import ServerHosts
+import Specs
+import SystemCalls
+
+/// Asks the leader about the members, and performs what `RepairPlanner` and `LeaderPreference` decide.
+final class MemberWatch {
+    private let folder: EnsembleFolder
+    private let binary: String
+    private let tell: @Sendable (Message) -> Void
+    private var planner = RepairPlanner()
+    private var preference = LeaderPreference()
+    private var leader: Int?
+    private var away: [Int] = []
+    /// The last complaint, which is not repeated.
+    private var complaint: Message?
+
+    init(_ folder: EnsembleFolder, binary: String, tell: @escaping @Sendable (Message) -> Void) {
+        (self.folder, self.binary, self.tell) = (folder, binary, tell)
+    }
+
+    func pass() async {
+        guard let spec = try? folder.load(),
+            spec.repair != nil || spec.servers.contains(where: { $0.priority != nil })
+        else { return }
+        let ensemble = ManagedEnsemble(checking: spec, in: folder)
+        do {
+            let seen = try situation(of: ensemble)
+            if let rules = spec.repair { try await repair(ensemble, rules, seen) }
+            try await preferLeader(of: spec, seen)
+        } catch is ChangeInterrupted {
+            return
+        } catch {
+            let message = LauncherError(describing: error).message
+            if message != complaint { tell(message) }
+            complaint = message
+        }
+    }
+
+    private func situation(of ensemble: ManagedEnsemble) throws -> RepairPlanner.Situation {
+        let report = ensemble.leaderReport(last: leader)
+        leader = report?.leader
+        var seen = RepairPlanner.Situation(
+            now: MonotonicClock.seconds(), wallTime: WallClock.seconds(),
+            members: ensemble.spec.servers.map(\.id), report: report)
+        let missing = seen.members.filter { report?.present.contains($0) == false }
+        seen.excused = Set(missing.filter(folder.isHeld) + ensemble.serving(among: missing))
+        (seen.isLocked, seen.openGoal, seen.ledger) = (
+            ensemble.isChanging, try openGoal(), folder.repairLedger
+        )
+        return seen
+    }
+
+    private func openGoal() throws -> String? { try folder.loadWanted().map(EnsembleRecord.text) }
+
+    // MARK: Repair
+
+    private func repair(
+        _ ensemble: ManagedEnsemble, _ rules: RepairSpec, _ seen: RepairPlanner.Situation
+    ) async throws {
+        let decision = planner.decide(
+            seen, waitingTime: Double(rules.waitingTime), budget: rules.budget)
+        switch decision {
+        case .rest:
+            for id in away where seen.report?.present.contains(id) == true {
+                tell("server \(id) is back, and needs no repair")
+                (away, complaint) = (away.filter { $0 != id }, nil)
+            }
+        case .wait(let ids):
+            for id in ids where !away.contains(id) {
+                tell(
+                    "the leader has lost server \(id). If it stays away for \(rules.waitingTime) s, aviary replaces it"
+                )
+                // The first connection copies the program, which takes its time.
+                let spares = try DesiredState(folder).spares(for: id).map {
+                    host(of: $0, ensemble.spec)
+                }
+                DispatchQueue(label: "spares").async { for spare in spares { spare.connect() } }
+            }
+            away = ids
+        case .replace, .resume, .giveUp:
+            let lock = try HeldChangeLock(folder)
+            // A person may have been faster.
+            guard try folder.load() == ensemble.spec, try openGoal() == seen.openGoal,
+                folder.repairLedger == seen.ledger
+            else { return }
+            try await perform(decision, ensemble, rules, seen, lock)
+        }
+    }
+
+    private func perform(
+        _ decision: RepairPlanner.Decision, _ ensemble: ManagedEnsemble, _ rules: RepairSpec,
+        _ seen: RepairPlanner.Situation, _ lock: HeldChangeLock
+    ) async throws {
+        var (desired, ledger) = (try DesiredState(folder), seen.ledger)
+        if case .giveUp(let id) = decision {
+            return try stop(
+                ledger,
+                "server \(id) stays away, and the budget of \(rules.budget) a day is used up")
+        }
+        var what = "the replacement that another supervisor has begun"
+        if case .replace(let ids) = decision {
+            what =
+                try replace(oneOf: ids, ensemble, in: &desired)
+                + ", because the leader has not heard it for \(rules.waitingTime) s"
+            ledger.begin(EnsembleRecord.text(of: desired.spec), now: seen.wallTime)
+            try folder.save(ledger)
+        }
+        tell("repair begins: \(what)")
+        var settings = ChangeSettings()
+        // A new server must copy all data in this time.
+        settings.timeout = max(60, Double(rules.waitingTime))
+        settings.leavesStopped = true
+        settings.absent = Set(
+            seen.members.filter { seen.report?.present.contains($0) == false }.map {
+                ServerID(Int64($0))
+            })
+        settings.isInterrupted = { Task.isCancelled }
+        settings.tell = { [tell] in if case .note(let text) = $0 { tell(text) } }
+        do {
+            let target = ChangeTarget.hosted(folder, binary: binary, lock: lock)
+            let report = try await ChangeApplier(target, to: desired.spec, settings).apply()
+            if let failure = report.failure { throw LauncherError(failure) }
+        } catch  where !(error is ChangeInterrupted) {
+            return try stop(ledger, LauncherError(describing: error).description)
+        }
+        (ledger.goal, away) = (nil, [])
+        try folder.save(ledger)
+        tell("repair done: \(what). Clients connect to \(desired.spec.connectString)")
+    }
+
+    private func stop(_ ledger: RepairLedger, _ reason: String) throws {
+        var ledger = ledger
+        ledger.failure = reason
+        try folder.save(ledger)
+        tell("repairs stop: \(reason)")
+    }
+
+    /// Edits the desired state, and returns the edit in words.
+    private func replace(
+        oneOf ids: [Int], _ ensemble: ManagedEnsemble, in desired: inout DesiredState
+    ) throws -> String {
+        for server in ensemble.servers where ids.contains(server.server.id) {
+            let id = server.server.id
+            guard !folder.isHeld(id), !server.isStoppedOnPurpose else { continue }
+            // If the server runs, its host may be cut off from the leader, and a new one there would be too.
+            if ServerProcess(server).pid == nil, server.host.problem == nil {
+                for note in try desired.replace([id]) { tell(Message(note)) }
+                return "a new server replaces server \(id) on its host"
+            }
+            for spare in desired.spares(for: id) {
+                let host = host(of: spare, ensemble.spec)
+                host.connect()
+                guard host.problem == nil else { continue }
+                try desired.replace(id, on: spare)
+                return "a new server on \(spare.host) replaces server \(id)"
+            }
+        }
+        throw LauncherError(
+            "server \(ids[0]) stays away, and is not replaced: there is no free spare host that answers "
+                ++ "and keeps the spread over the zones. Type: \(run: .doctor)")
+    }
+
+    private func host(of spare: RepairSpec.Spare, _ spec: EnsembleSpec) -> any ServerHost {
+        let server = ServerSpec(
+            id: 0, host: spare.host, isObserver: false, ports: Ports(place: 0),
+            arePortsChosen: false)
+        return Hosts.host(of: server, in: spec, folder: folder.path)
+    }
+
+    // MARK: The preferred leader
+
+    private func preferLeader(of spec: EnsembleSpec, _ seen: RepairPlanner.Situation) async throws {
+        let voters = spec.servers.filter { !$0.isObserver }
+        let priorities = voters.reduce(into: [Int: Int]()) { $0[$1.id] = $1.priority ?? 0 }
+        let report = seen.isLocked || seen.openGoal != nil ? nil : seen.report
+        guard let id = preference.decide(report, priorities: priorities, now: seen.now) else {
+            return
+        }
+        var settings = ChangeSettings()
+        settings.timeout = 10
+        let move = try await LeaderMove(.hosted(folder, binary: binary, lock: nil), spec, settings)
+            .run(to: id)
+        tell(
+            "server \(id) leads now, because it has the highest priority and has been steady. "
+                ++ "Longest pause: \(Int(move.probe.longestGap * 1000)) ms")
+    }
+}

@@ -1,0 +1,78 @@
+package import Ensembles
+package import Messages
+import Reconciler
+import Runtimes
+import SystemCalls
+
+/// All that a supervisor does for one ensemble; the servers never depend on it.
+///
+/// One supervisor is active, and further ones wait for its lock.
+package final class SupervisorRun {
+    package enum PassResult { case active, standby, allStopped, removed }
+
+    private let servers: SupervisedEnsemble
+    private let restarts: Supervisor
+    private let isBackground: Bool
+    private let tell: @Sendable (Message) -> Void
+    private var lock: SupervisorLock?
+    private var members: Task<Void, Never>?
+
+    /// The ensemble, with the servers of the last pass.
+    package var ensemble: ManagedEnsemble { servers.ensemble }
+
+    /// `say` gets each event, also from another thread.
+    package init(
+        _ ensemble: ManagedEnsemble, isBackground: Bool = false,
+        say: @escaping @Sendable (Message) -> Void
+    ) {
+        let tell: @Sendable (Message) -> Void = { [folder = ensemble.folder] in
+            say($0)
+            folder.noteEvent($0)
+        }
+        (servers, self.isBackground, self.tell) = (SupervisedEnsemble(ensemble), isBackground, tell)
+        restarts = Supervisor(servers, clock: OwnThread("supervisor")) { event in
+            switch event {
+            case .crashed(let id, let ending, let delay):
+                tell("server \(id) \(ending); aviary starts it again in \(delay) s")
+            case .notRestarted(let error): tell("aviary: " ++ error.message)
+            }
+        }
+    }
+
+    package func pass() async -> PassResult {
+        guard !ensemble.folder.isGone, lock?.isValid ?? true else { return .removed }
+        lock = lock ?? SupervisorLock(ensemble.folder, isBackground: isBackground)
+        guard lock != nil else {
+            return servers.instances()?.values.allSatisfy { $0 == .stopped } == true
+                ? .allStopped : .standby
+        }
+        members = members ?? watchMembers()
+        switch await restarts.pass() {
+        case .again: break
+        case .allStopped: return .allStopped
+        case .removed: return .removed
+        }
+        // A change renews certificates itself.
+        if !servers.isChanging { servers.renewCertificates(tell: tell) }
+        return .active
+    }
+
+    /// Starts the work that needs only the leader, on a thread that no hanging host holds up.
+    private func watchMembers() -> Task<Void, Never> {
+        let (thread, folder, binary) = (OwnThread("members"), ensemble.folder, ensemble.binary)
+        return Task.detached(executorPreference: thread) { [tell] in
+            let watch = MemberWatch(folder, binary: binary, tell: tell)
+            while !Task.isCancelled {
+                await watch.pass()
+                for _ in 0..<10 where !Task.isCancelled { await thread.sleep(milliseconds: 50) }
+            }
+        }
+    }
+
+    /// Ends the supervision; a repair stops after its present step, and the next supervisor continues it.
+    package func end() async {
+        members?.cancel()
+        await members?.value
+        (members, lock) = (nil, nil)
+    }
+}

@@ -1,0 +1,93 @@
+import AviaryRecords
+import EnsemblePlan
+package import Ensembles
+package import Formats
+package import Messages
+import ServerHosts
+import SystemCalls
+
+/// Whether a supervisor runs, what it has done last, and why its repairs have stopped.
+package struct SupervisorState: Sendable {
+    package let pid: Int32?
+    /// The time and the text of the last event.
+    private let last: JSONValue?
+    package let repairFailure: String?
+
+    package init(_ folder: EnsembleFolder) {
+        pid = folder.supervisor?.pid
+        last = LauncherFile.firstLine(folder.eventPath).flatMap { JSONValue(parsing: $0) }
+        repairFailure = folder.repairLedger.failure
+    }
+
+    package var json: JSONValue {
+        .fields([
+            "running": .bool(pid != nil), "pid": JSONValue(pid.map { Int($0) }),
+            "last": last ?? .null,
+            "repairsStopped": JSONValue(repairFailure),
+        ])
+    }
+
+    /// The lines for `status`.
+    package var lines: [Message] {
+        let state: Message =
+            pid.map { "The supervisor runs (process \($0))" }
+            ?? "No supervisor runs. To start one: \(run: .supervise, "--detach")"
+        let event = last.map {
+            "Its last event, at \($0["time"]?.string ?? ""): \($0["text"]?.string ?? "")" as Message
+        }
+        let failure = repairFailure.map {
+            ("Repairs have stopped: \($0)" as Message).followed(
+                by: "To allow them again: \(run: .supervise, "--clear")")
+        }
+        return [state, event, failure].compactMap { $0 }
+    }
+
+    /// The present time, as ISO 8601.
+    package static var time: String {
+        let parts = CalendarDate.parts(milliseconds: WallClock.milliseconds())
+        return "\(parts.date)T\(parts.clock)Z"
+    }
+}
+
+extension EnsembleFolder {
+    fileprivate var eventPath: String { path + "/supervisor.json" }
+    private var ledgerPath: String { path + "/repairs.json" }
+
+    func noteEvent(_ message: Message) {
+        let event = JSONValue.fields([
+            "time": .string(SupervisorState.time), "text": .string(message.plainText),
+        ])
+        try? LauncherFile.write(event.text + "\n", to: eventPath)
+    }
+
+    var repairLedger: RepairLedger {
+        var ledger = RepairLedger()
+        guard FileStatus(ledgerPath) != nil else { return ledger }
+        let json = LauncherFile.firstLine(ledgerPath).flatMap { JSONValue(parsing: $0) }
+        ledger.attempts = (json?["attempts"]?.elements ?? []).compactMap {
+            $0.integer.map(Double.init)
+        }
+        ledger.goal = json?["goal"]?.string
+        ledger.failure = json == nil ? "\(ledgerPath) cannot be read" : json?["failure"]?.string
+        return ledger
+    }
+
+    /// Saves the ledger; the caller holds the lock for changes.
+    func save(_ ledger: RepairLedger) throws {
+        let json = JSONValue.fields([
+            "attempts": .list(ledger.attempts.map { .integer(Int($0)) }),
+            "goal": JSONValue(ledger.goal),
+            "failure": JSONValue(ledger.failure),
+        ])
+        try LauncherFile.write(json.text + "\n", to: ledgerPath)
+    }
+
+    /// Forgets a failed repair and the used budget; an open attempt goes on.
+    package func allowRepairs() throws {
+        try exclusively(for: "supervise") {
+            var ledger = RepairLedger()
+            ledger.goal = repairLedger.goal
+            try save(ledger)
+        }
+    }
+}
