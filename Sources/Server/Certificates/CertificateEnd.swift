@@ -27,21 +27,26 @@ package struct CertificateEnd: Equatable, Sendable {
     package static func read(
         _ settings: TLSSettings, prefix: String, in fileSystem: any FileSystem
     ) throws(TLSProblem) -> [CertificateEnd] {
-        let chain = try TLSFiles.identity(
-            settings.keyStore, prefix + "keyStore.location", in: fileSystem
-        ).chain
-        var trusted: [NIOSSLCertificate] = []
-        if settings.trustStore.location != nil {
-            trusted = try TLSFiles.trust(
-                settings.trustStore, prefix + "trustStore.location", in: fileSystem)
-        }
+        var settings = settings
+        settings.peerCertificate = .none
+        let stores = try TLSStores(settings, prefix: prefix, in: fileSystem)
+        // A server that dials checks the certificate of one that accepts, and the other way round.
+        let ofServers = ends(shownBy: stores.accepting, checkedBy: stores.dialing)
+        let ofClients = ends(shownBy: stores.dialing, checkedBy: stores.accepting)
+        return ofServers + ofClients.filter { !ofServers.contains($0) }
+    }
+
+    private static func ends(
+        shownBy shower: TLSStores.Role, checkedBy checker: TLSStores.Role
+    ) -> [CertificateEnd] {
+        let (chain, trusted) = (shower.own.chain, checker.trusted ?? [])
         let issuers = chain.compactMap { parsed($0)?.issuer }
         let isOnly = Set(trusted.map(name)).count == 1
-        let own = chain.map { CertificateEnd($0, in: settings.keyStore, isNeeded: true) }
+        let own = chain.map { CertificateEnd($0, in: shower.ownFile, isNeeded: true) }
         let others = trusted.map { certificate in
             let isIssuer = parsed(certificate).map { issuers.contains($0.subject) } ?? false
             return CertificateEnd(
-                certificate, in: settings.trustStore, isNeeded: isOnly || isIssuer)
+                certificate, in: checker.trustedFile, isNeeded: isOnly || isIssuer)
         }
         func isRenewed(_ end: CertificateEnd, in all: [CertificateEnd]) -> Bool {
             all.contains { $0.subject == end.subject && $0.time > end.time }
@@ -52,8 +57,8 @@ package struct CertificateEnd: Equatable, Sendable {
         return ends
     }
 
-    private init(_ certificate: NIOSSLCertificate, in store: TLSSettings.Store, isNeeded: Bool) {
-        self.file = store.location ?? ""
+    private init(_ certificate: NIOSSLCertificate, in file: String, isNeeded: Bool) {
+        self.file = file
         self.subject = CertificateEnd.name(certificate)
         self.time = Int64(certificate.notValidAfter)
         self.isNeeded = isNeeded

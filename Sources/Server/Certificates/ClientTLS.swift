@@ -14,9 +14,9 @@ package enum ClientTLS {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         try TLSVersions.choose(settings, prefix, &configuration)
-        if settings.keyStore.location != nil {
-            let own = try TLSFiles.identity(
-                settings.keyStore, prefix + "keyStore.location", in: fileSystem)
+        let (store, key) = settings.dialingKeys
+        if store.location != nil {
+            let own = try TLSFiles.identity(store, prefix + key, in: fileSystem)
             configuration.certificateChain = own.chain.map { .certificate($0) }
             configuration.privateKey = .privateKey(own.key)
         }

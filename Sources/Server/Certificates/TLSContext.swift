@@ -19,11 +19,13 @@ package final class TLSContext: Sendable {
     private struct Contexts {
         var accepting: NIOSSLContext
         var dialing: NIOSSLContext
-        /// The check against the trust store.
+        /// The check of clients against the trust store.
         ///
         /// It is nil if the certificates of the system count, or none are needed.
-        var trust: CertificateTrust?
-        /// The certificate that this side shows.
+        var acceptingTrust: CertificateTrust?
+        /// The same for dialed servers.
+        var dialingTrust: CertificateTrust?
+        /// The certificate that this side shows to its clients.
         var own: NIOSSLCertificate?
         /// When the key store must be read again, because another of its keys may then count.
         var replacedAfter: Int64?
@@ -58,7 +60,7 @@ package final class TLSContext: Sendable {
         _ refusal: CertificateRefusal
     ) -> NIOSSLServerHandler {
         let contexts = state.withLockedValue(\.contexts)
-        guard let trust = contexts.trust, trust.isWhole || hosts != nil else {
+        guard let trust = contexts.acceptingTrust, trust.isWhole || hosts != nil else {
             return NIOSSLServerHandler(context: contexts.accepting)
         }
         let host = hosts.map {
@@ -80,7 +82,7 @@ package final class TLSContext: Sendable {
         // server name.
         let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
         let name = isAddress ? nil : host
-        guard let trust = contexts.trust, trust.isWhole else {
+        guard let trust = contexts.dialingTrust, trust.isWhole else {
             return try NIOSSLClientHandler(context: contexts.dialing, serverHostname: name)
         }
         let key = settings.verifiesHost ? prefix + "hostnameVerification" : nil
@@ -129,11 +131,7 @@ package final class TLSContext: Sendable {
 
     private static func times(_ settings: TLSSettings) -> [String: Int64] {
         var times: [String: Int64] = [:]
-        let paths = [
-            settings.keyStore.location, settings.trustStore.location,
-            settings.keyStore.passwordPath, settings.trustStore.passwordPath,
-        ]
-        for path in paths.compactMap({ $0 }) {
+        for path in settings.paths {
             times[path] = FileChange.nanoseconds(path)
         }
         return times
@@ -142,24 +140,12 @@ package final class TLSContext: Sendable {
     private static func make(
         _ settings: TLSSettings, _ prefix: String, _ fileSystem: any FileSystem
     ) throws(TLSProblem) -> Contexts {
-        let own = try TLSFiles.identity(
-            settings.keyStore, prefix + "keyStore.location", in: fileSystem)
-        var accepting = TLSConfiguration.makeServerConfiguration(
-            certificateChain: own.chain.map { .certificate($0) }, privateKey: .privateKey(own.key))
-        accepting.minimumTLSVersion = .tlsv12
-        accepting.acceptKeysOfJava()
-        try TLSVersions.choose(settings, prefix, &accepting)
-        var trust: CertificateTrust?
-        if settings.trustStore.location != nil || settings.peerCertificate == .need {
-            let trusted = try TLSFiles.trust(
-                settings.trustStore, prefix + "trustStore.location", in: fileSystem)
-            accepting.trustRoots = .certificates(trusted)
-            trust = CertificateTrust(trusted)
-        }
-        accepting.sendCANameList = true
+        let stores = try TLSStores(settings, prefix: prefix, in: fileSystem)
+        var accepting = try configuration(stores.accepting, settings, prefix)
+        var dialing = try configuration(stores.dialing, settings, prefix)
+        let trust = stores.dialing.trusted.map(CertificateTrust.init)
         // A dialed server always shows a certificate. The settings decide whether it must contain
         // the host. `HostCheck` checks that if there is a trust store that can be read.
-        var dialing = accepting
         dialing.certificateVerification =
             settings.verifiesHost && trust?.isWhole != true
             ? .fullVerification : .noHostnameVerification
@@ -175,10 +161,27 @@ package final class TLSContext: Sendable {
         do {
             return Contexts(
                 accepting: try NIOSSLContext(configuration: accepting),
-                dialing: try NIOSSLContext(configuration: dialing), trust: trust,
-                own: own.chain.first, replacedAfter: own.replacedAfter)
+                dialing: try NIOSSLContext(configuration: dialing),
+                acceptingTrust: stores.accepting.trusted.map(CertificateTrust.init),
+                dialingTrust: trust, own: stores.accepting.own.chain.first,
+                replacedAfter: [stores.accepting, stores.dialing].compactMap(\.own.replacedAfter)
+                    .min())
         } catch {
             throw TLSProblem("\(prefix)keyStore and \(prefix)trustStore: \(error)")
         }
+    }
+
+    private static func configuration(
+        _ role: TLSStores.Role, _ settings: TLSSettings, _ prefix: String
+    ) throws(TLSProblem) -> TLSConfiguration {
+        var configuration = TLSConfiguration.makeServerConfiguration(
+            certificateChain: role.own.chain.map { .certificate($0) },
+            privateKey: .privateKey(role.own.key))
+        configuration.minimumTLSVersion = .tlsv12
+        configuration.acceptKeysOfJava()
+        try TLSVersions.choose(settings, prefix, &configuration)
+        if let trusted = role.trusted { configuration.trustRoots = .certificates(trusted) }
+        configuration.sendCANameList = true
+        return configuration
     }
 }

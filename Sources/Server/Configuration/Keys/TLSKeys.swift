@@ -28,6 +28,10 @@ package struct TLSSettings: Equatable, Sendable {
     /// The trusted certificates, against which the other side's certificate is checked
     /// (`trustStore.…`).
     package var trustStore = Store()
+    /// The key and certificates that this side shows when it dials (`client.keyStore.…`).
+    package var clientKeyStore = Store()
+    /// The trusted certificates for connections that this side accepts (`server.trustStore.…`).
+    package var serverTrustStore = Store()
     /// Whether the other side must show a certificate (`clientAuth`).
     package var peerCertificate = PeerCertificate.need
     /// The versions of TLS, with Java's names (`enabledProtocols`); an empty list is 1.2 and 1.3.
@@ -53,6 +57,24 @@ package struct TLSSettings: Equatable, Sendable {
     package var reloads = true
 
     package init() {}
+
+    /// The key store for dialed connections, and the end of the key that names it.
+    package var dialingKeys: (store: Store, key: String) {
+        clientKeyStore.location?.isEmpty == false
+            ? (clientKeyStore, "client.keyStore.location") : (keyStore, "keyStore.location")
+    }
+
+    /// The trust store for accepted connections, and the end of the key that names it.
+    package var acceptingTrust: (store: Store, key: String) {
+        serverTrustStore.location?.isEmpty == false
+            ? (serverTrustStore, "server.trustStore.location") : (trustStore, "trustStore.location")
+    }
+
+    /// The paths of all stores and of their passwords.
+    package var paths: [String] {
+        [keyStore, trustStore, clientKeyStore, serverTrustStore]
+            .flatMap { [$0.location, $0.passwordPath] }.compactMap { $0 }
+    }
 }
 
 /// What a client port with TLS does with clients that have none.
@@ -153,15 +175,21 @@ extension TLSSettings {
     ///
     /// `name` is the key without its beginning. Returns whether it was such a key.
     mutating func take(_ name: String, _ value: String) -> Bool {
+        let stores: [(String, WritableKeyPath<TLSSettings, Store>)] = [
+            ("keyStore.", \.keyStore), ("trustStore.", \.trustStore),
+            ("client.keyStore.", \.clientKeyStore), ("server.trustStore.", \.serverTrustStore),
+        ]
+        for (prefix, store) in stores where name.hasPrefix(prefix) {
+            switch name.dropFirst(prefix.count) {
+            case "location": self[keyPath: store].location = value
+            case "password": self[keyPath: store].password = value
+            case "passwordPath": self[keyPath: store].passwordPath = value
+            case "type": self[keyPath: store].type = value
+            default: return false
+            }
+            return true
+        }
         switch name {
-        case "keyStore.location": keyStore.location = value
-        case "keyStore.password": keyStore.password = value
-        case "keyStore.passwordPath": keyStore.passwordPath = value
-        case "keyStore.type": keyStore.type = value
-        case "trustStore.location": trustStore.location = value
-        case "trustStore.password": trustStore.password = value
-        case "trustStore.passwordPath": trustStore.passwordPath = value
-        case "trustStore.type": trustStore.type = value
         case "protocol": if protocols.isEmpty { protocols = [value] }
         case "enabledProtocols": protocols = TLSSettings.list(value)
         case "ciphersuites": cipherSuites = TLSSettings.list(value)

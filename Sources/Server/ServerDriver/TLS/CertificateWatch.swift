@@ -44,10 +44,7 @@ package struct CertificateWatch {
     fileprivate mutating func read() {
         for (place, store) in stores.enumerated() where store.seen == nil || store.settings.reloads
         {
-            let files = [store.settings.keyStore, store.settings.trustStore]
-            let seen = files.flatMap { [$0.location, $0.passwordPath] }.map { path in
-                path.flatMap { FileChange.nanoseconds($0) }
-            }
+            let seen = store.settings.paths.map { FileChange.nanoseconds($0) }
             guard seen != store.seen else { continue }
             stores[place].seen = seen
             do throws(TLSProblem) {
