@@ -287,9 +287,9 @@ let package = Package(
         module(
             "Operations/EnsembleDoctor",
             [
-                "AviaryClient", "AviaryRecords", "Backups", "Configuration", "EnsemblePlan",
-                "Ensembles", "Formats", "Messages", "ServerDriver", "ServerHosts", "ServerProbes",
-                "Specs", "Storage", "Supervision", "SystemCalls",
+                "AviaryClient", "AviaryRecords", "Backups", "Certificates", "Configuration",
+                "EnsemblePlan", "Ensembles", "Formats", "Messages", "Runtimes", "ServerDriver",
+                "ServerHosts", "ServerProbes", "Specs", "Storage", "Supervision", "SystemCalls",
             ]),
         // Finds the console of an ensemble, relays a port to it, and opens it in a browser
         module(

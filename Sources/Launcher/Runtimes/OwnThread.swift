@@ -6,6 +6,7 @@
 
 internal import Dispatch
 import Reconciler
+import Synchronization
 import SystemCalls
 
 /// A thread that runs only the tasks that prefer it, and is their clock.
@@ -31,6 +32,19 @@ package final class OwnThread: TaskExecutor, LauncherClock {
 
     /// Runs blocking work.
     package func run(_ work: @escaping @Sendable () -> Void) { queue.async(execute: work) }
+
+    /// Blocks the caller until this thread has done asynchronous work.
+    package func wait<Value: Sendable>(for work: @escaping @Sendable () async -> Value?) -> Value? {
+        let found = Mutex<Value?>(nil)
+        let done = DispatchSemaphore(value: 0)
+        Task(executorPreference: self) {
+            let value = await work()
+            found.withLock { $0 = value }
+            done.signal()
+        }
+        done.wait()
+        return found.withLock { $0 }
+    }
 
     /// Lets the calling task wait, without a thread of the global queues.
     package func sleep(milliseconds: Int) async {

@@ -116,12 +116,16 @@ extension DoctorFacts {
             let folder = ensemble.servers.first { $0.server.id == servers[index].id }
             if let folder { readCertificates(at: index, in: folder.fileSystem) }
         }
+        compareCertificates(runtime: ensemble.spec.runtime) { id in
+            ensemble.servers.first { $0.server.id == id }?.fileSystem
+        }
     }
 
     /// Adds the warnings about the certificates of a spec whose servers run on this machine.
     mutating func readCertificates(of spec: EnsembleSpec) {
-        guard spec.runtime == .process else { return }
+        guard [.process, .docker].contains(spec.runtime) else { return }
         for index in servers.indices { readCertificates(at: index, in: POSIXFileSystem()) }
+        compareCertificates(runtime: spec.runtime) { _ in POSIXFileSystem() }
     }
 
     private mutating func readCertificates(at index: Int, in fileSystem: any FileSystem) {

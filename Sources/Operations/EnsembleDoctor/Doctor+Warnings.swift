@@ -66,7 +66,7 @@ extension Doctor {
         }
     }
 
-    private func named(_ ids: [Int]) -> String {
+    func named(_ ids: [Int]) -> String {
         (ids.count == 1 ? "server " : "servers ") + ids.map(String.init).joined(separator: ", ")
     }
 

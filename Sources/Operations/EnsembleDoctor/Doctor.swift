@@ -17,7 +17,9 @@ package struct Doctor: Sendable {
         }
         let doctor = Doctor(facts: facts)
         if let finding = doctor.examineRecovery() { return [finding] }
-        let known = doctor.examineTrees() + doctor.examineWarnings()
+        let known =
+            doctor.examineTrees() + doctor.examineWarnings() + doctor.examineCertificates()
+            + doctor.examineOpenPorts()
         let all =
             facts.servers.flatMap { doctor.examine($0) } + doctor.ofReachable.compareServers()
             + doctor.examineClocks() + doctor.examineMembers() + doctor.examineOperator()

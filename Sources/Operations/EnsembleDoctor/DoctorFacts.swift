@@ -1,4 +1,5 @@
 package import AviaryRecords
+internal import Certificates
 internal import Ensembles
 package import ServerHosts
 
@@ -48,6 +49,14 @@ package struct DoctorFacts: Equatable, Sendable {
     package var hasUnknownObserver = false
     /// The servers in groups with equal trees, the largest first; empty if no two trees differ.
     package var treeGroups: [[Int]] = []
+    /// The servers whose certificates other servers refuse.
+    var refusals: [Int: PeerCertificates.Refusal] = [:]
+    /// Whether the servers see each other at the addresses that this machine finds for them.
+    var areAddressesKnown = true
+    /// The servers whose client port other machines can reach.
+    var reachedByClients: Set<Int> = []
+    /// The servers whose quorum and election ports other machines can reach.
+    var reachedByServers: Set<Int> = []
 
     /// Creates the facts of an ensemble.
     package init(ensemble: String, wanted: Membership, servers: [ServerFacts]) {

@@ -63,6 +63,7 @@ struct DoctorVisit {
         facts.specOnRecord = ensemble.folder.staleSpecFile == nil ? ensemble.folder.specFile : nil
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.treeGroups = status.treeGroups()
+        facts.findReached(ensemble.servers, runtime: ensemble.spec.runtime)
         facts.canGrow = ensemble.spec.runtime != .ssh
         if ensemble.spec.runtime == .process { facts.openFilesMax = OwnProcess.openFilesMax }
         if ensemble.folder.operatorCredential != nil {

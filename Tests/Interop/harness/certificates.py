@@ -20,7 +20,7 @@ class Authority:
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "90", "-keyout", self.key, "-out",
             self.certificate, "-subj", subject or f"/CN=test authority {name}")
 
-    def issue(self, name, subject, hosts="DNS:localhost,IP:127.0.0.1", algorithm="rsa:2048", days=90):
+    def issue(self, name, subject, hosts="DNS:localhost,IP:127.0.0.1", algorithm="rsa:2048", days=90, uses="serverAuth,clientAuth"):
         """Returns the files (certificate, key) for a subject such as /C=DE/O=Birds/CN=name.
 
         Without `hosts`, the certificate has version 1, as `openssl x509 -req` creates it by default. With -1 `days`, it has expired.
@@ -29,7 +29,7 @@ class Authority:
         curve = ["-pkeyopt", "ec_paramgen_curve:prime256v1"] if algorithm == "ec" else []
         run("openssl", "req", "-newkey", algorithm, *curve, "-nodes", "-keyout", key, "-out", request, "-subj", subject, "-utf8")
         extension = self.folder / f"{name}.ext"
-        extension.write_text(f"subjectAltName={hosts}\nextendedKeyUsage=serverAuth,clientAuth\n")
+        extension.write_text(f"subjectAltName={hosts}\nextendedKeyUsage={uses}\n")
         run("openssl", "x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial", "-days",
             days, *(["-extfile", extension] if hosts else []), "-out", certificate)
         return certificate, key

@@ -296,7 +296,7 @@ def test_the_doctor_checks_every_host(machines, launcher, tmp_path):
     def codes(code=0):
         shown = launcher("doctor", "--json", code=code) if code == 0 else launcher.failed("doctor", "--json")
         return {(each["code"], each["server"]): each for each in json.loads(shown)
-                if each["code"] not in MACHINE and each["severity"] != "hint"}
+                if each["code"] not in MACHINE | {"open-to-network"} and each["severity"] != "hint"}
 
     def failed(*words):
         ran = subprocess.run([places.aviary_binary(), *words, "--dir", str(tmp_path / "home")], text=True, capture_output=True, timeout=60)

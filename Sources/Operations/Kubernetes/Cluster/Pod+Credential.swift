@@ -1,12 +1,10 @@
 import AviaryRecords
-import Dispatch
 import Ensembles
 import Formats
 import Messages
 import Runtimes
 import Specs
 import Storage
-import Synchronization
 import SystemCalls
 
 // The administrator's password. The first pod makes it, unless the user has named a Secret.
@@ -32,14 +30,6 @@ extension Pod {
     /// Returns the `user:password` for a command in the pod; nil if it cannot be read.
     package func awaitCredential() -> String? {
         if let mounted = try? mountedCredential() { return mounted }
-        let found = Mutex<String?>(nil)
-        let done = DispatchSemaphore(value: 0)
-        Task(executorPreference: OwnThread("credential")) {
-            let text = try? await credential(KubernetesAPI())
-            found.withLock { $0 = text }
-            done.signal()
-        }
-        done.wait()
-        return found.withLock { $0 }
+        return OwnThread("credential").wait { try? await credential(KubernetesAPI()) }
     }
 }
