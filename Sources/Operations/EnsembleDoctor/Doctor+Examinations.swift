@@ -32,6 +32,10 @@ extension Doctor {
         facts.findBackups(in: home)
         // A backup needs a spec, so an address says nothing about one.
         if isAddress, facts.backup == .missing { facts.backup = nil }
+        // The address can be that of a port for TLS, which the list of members need not have.
+        for index in facts.wanted.members.indices where isAddress {
+            facts.wanted.members[index].client = nil
+        }
         return examine(facts)
     }
 
@@ -116,7 +120,7 @@ extension DoctorFacts {
             let folder = ensemble.servers.first { $0.server.id == servers[index].id }
             if let folder { readCertificates(at: index, in: folder.fileSystem) }
         }
-        compareCertificates(runtime: ensemble.spec.runtime) { id in
+        compareCertificates(of: ensemble.spec) { id in
             ensemble.servers.first { $0.server.id == id }?.fileSystem
         }
     }
@@ -125,7 +129,7 @@ extension DoctorFacts {
     mutating func readCertificates(of spec: EnsembleSpec) {
         guard [.process, .docker].contains(spec.runtime) else { return }
         for index in servers.indices { readCertificates(at: index, in: POSIXFileSystem()) }
-        compareCertificates(runtime: spec.runtime) { _ in POSIXFileSystem() }
+        compareCertificates(of: spec) { _ in POSIXFileSystem() }
     }
 
     private mutating func readCertificates(at index: Int, in fileSystem: any FileSystem) {

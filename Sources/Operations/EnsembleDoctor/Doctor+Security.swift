@@ -79,12 +79,12 @@ extension DoctorFacts {
     }
 
     /// Lets each server check the certificates of the others; `files` returns the files of a server.
-    mutating func compareCertificates(runtime: RuntimeKind, _ files: (Int) -> (any FileSystem)?) {
-        // An expired certificate has a finding of its own.
-        guard
+    mutating func compareCertificates(of spec: EnsembleSpec, _ files: (Int) -> (any FileSystem)?) {
+        // Expired certificates, and the launcher's own, have other findings.
+        guard !spec.hasOwnCA,
             !servers.flatMap(\.warnings).contains(where: { $0.kind == .certificates && $0.isError })
         else { return }
-        areAddressesKnown = runtime == .process
+        areAddressesKnown = spec.runtime == .process
         let all = servers.filter { $0.unreachable == nil }.compactMap { server in
             files(server.id).flatMap {
                 PeerCertificates(

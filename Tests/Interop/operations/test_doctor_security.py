@@ -24,7 +24,7 @@ def keys(tmp_path_factory):
 def write_spec(folder, stores, **more):
     config = {f"{prefix}.{key}.location": str(path) for key, path in stores.items() for prefix in ("ssl", "ssl.quorum")}
     (folder / "spec.yaml").write_text(json.dumps({"ensemble": "local", "servers": 3, "config": {"sslQuorum": True, **config, **more}}))
-    return folder / "spec.yaml"
+    return str(folder / "spec.yaml")
 
 
 def findings(aviary, *words, code):
@@ -37,11 +37,10 @@ def test_certificates_with_one_use_form_a_quorum(aviary, tmp_path, keys):
     stores = keys()
     spec = write_spec(tmp_path, stores)
     assert findings(aviary, "check", spec, code=0) == []
-    aviary.do("up", spec, "--detach")
-    aviary.ready()
+    assert aviary("up", spec, "--detach")[0] == aviary("wait")[0] == 0
     client = tmp_path / "client.properties"
     client.write_text("zookeeper.client.secure=true\n" + "".join(f"zookeeper.ssl.{key}.location={path}\n" for key, path in stores.items()))
-    assert "CN=dials" in aviary.do("cli", "-client-configuration", client, "whoami")
+    assert "CN=dials" in aviary("cli", "-client-configuration", str(client), "whoami")[1]
     keys(client={"uses": "serverAuth"})
     [found] = findings(aviary, "doctor", code=1)
     assert found["code"] == "certificate-refused" and "client.crt" in found["text"]
@@ -68,7 +67,6 @@ def test_check_skips_what_the_servers_skip(aviary, tmp_path, keys):
 
 
 def test_doctor_warns_of_an_open_ensemble_and_ends_with_0(aviary):
-    aviary.do("up", "--listen", "0.0.0.0", "--detach")
-    aviary.ready()
+    assert aviary("up", "--listen", "0.0.0.0", "--detach")[0] == aviary("wait")[0] == 0
     [found] = findings(aviary, "doctor", code=0)
     assert (found["code"], found["severity"]) == ("open-to-network", "warning") and "tls: auto" in found["remedy"]
