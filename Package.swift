@@ -214,7 +214,8 @@ let package = Package(
             "Operations/ContainerImage",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "Messages",
-                "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "NIOSSL", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "SystemCalls",
             ]),
         // Specs from the configuration files of Apache ZooKeeper, or from a running ensemble
         module(
@@ -258,9 +259,10 @@ let package = Package(
         module(
             "Operations/Kubernetes",
             [
-                "AviaryClient", "AviaryRecords", "Configuration", "ContainerImage", "EnsemblePlan",
-                "EnsembleRecovery", "Ensembles", "Formats", "Messages", "Reconciler", "Runtimes",
-                "ServerCore", "ServerDriver", "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "AviaryClient", "AviaryRecords", "Certificates", "Configuration", "ContainerImage",
+                "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Formats", "Messages",
+                "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // The temporary ensemble of `aviary test`, and the faults of `--chaos`
         module(
@@ -419,8 +421,9 @@ let package = Package(
         tests(
             "Operations/OperationsTests",
             [
-                "ArgumentParser", "AviaryJute", "AviaryRecords", "Commands", "Configuration",
-                "ConsoleAccess", "ContainerImage", "EnsembleDoctor", "EnsemblePlan",
+                "ArgumentParser", "AviaryJute", "AviaryRecords", "Certificates", "Commands",
+                "Configuration", "ConsoleAccess", "ContainerImage", "EnsembleDoctor",
+                "EnsemblePlan",
                 "EnsembleRecovery", "Ensembles", "Faults", "Formats", "GuardedCommands",
                 "Kubernetes", "Manifests", "Messages", "ServerDriver", "ServerHosts",
                 "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover",

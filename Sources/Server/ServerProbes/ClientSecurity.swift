@@ -3,6 +3,7 @@ import Certificates
 package import Configuration
 package import NIOSSL
 package import Storage
+import Synchronization
 import SystemCalls
 
 /// The TLS and the login with which one of Aviary's own commands connects to a server.
@@ -61,8 +62,18 @@ package struct ClientSecurity: Sendable {
         ProcessEnvironment[variable].flatMap { $0.isEmpty ? nil : $0 }
     }
 
+    /// The settings for servers that Aviary has not started.
+    ///
+    /// They are those in that file, unless a command in a server's container sets others.
+    package static var ofEnvironment: ClientSecurity {
+        get { chosen.withLock { $0 } ?? ofFile }
+        set { chosen.withLock { $0 = newValue } }
+    }
+
+    private static let chosen = Mutex<ClientSecurity?>(nil)
+
     /// The settings in that file; if they are wrong, every connection fails.
-    package static let ofEnvironment: ClientSecurity = {
+    private static let ofFile: ClientSecurity = {
         guard let file = fileOfEnvironment else { return .plain }
         do { return try ClientSecurity(file: file, in: POSIXFileSystem()) } catch {
             return ClientSecurity { throw error }

@@ -12,6 +12,7 @@ import pytest
 
 from conformance import zkwire as w
 from harness import apache_image, engine as engines, places
+from harness.certificates import Authority
 from harness.image import say
 from harness.launcher import Launcher
 from harness.load import Load
@@ -374,6 +375,31 @@ def test_tls_only_server_has_no_plain_port_for_other_hosts(engine, tmp_path):
             socket.create_connection((address, 2181), timeout=20)
 
 
+@pytest.mark.parametrize("has_own_file", [False, True])
+def test_commands_work_beside_a_server_that_requires_certificates_and_logins(engine, tmp_path, has_own_file):
+    authority = Authority(tmp_path / "tls")
+    for name in ("server", "client"):
+        authority.issue(name, f"/CN={name}", "DNS:zoo", "ec", uses=f"{name}Auth")
+    keys = ["ssl.keyStore.location=/tls/server.crt", "ssl.client.keyStore.location=/tls/client.crt", "ssl.trustStore.location=/tls/ca.pem",
+            "admin.enableServer=false"]
+    (authority.folder / "zoo.cfg").write_text("\n".join(["dataDir=/data", "secureClientPort=2281", *keys]))
+    for path in (*authority.folder.iterdir(), authority.folder, tmp_path, *tmp_path.parents[:2]):
+        path.chmod(0o755)
+    variables = ["ZOO_CONF_DIR=/tls"] if has_own_file else [
+        "ZOO_ENABLE_AUTH=yes", "ZOO_SERVER_USERS=ann", "ZOO_SERVER_PASSWORDS=secret",
+        f"ZOO_CFG_EXTRA={' '.join(keys)} aviary.plainClients=refuse sessionRequireClientSASLAuth=true"]
+    server = engine.run("-v", f"{authority.folder}:/tls:ro", *(f"--env={each}" for each in variables), engine.image).wait_ready()
+    assert server.health("--live").startswith("alive")
+    assert "Client SSL: true.\nMode: standalone" in server.exec("zkServer.sh", "status")
+    assert "standalone" in server.exec("aviary", "status", check=False)
+    for shell in (["zkCli.sh"], ["aviary", "cli"]):
+        assert "CN=client" in server.exec(*shell, "whoami")
+    server.exec("aviary", "lock", "job", "--", "true")
+    assert "CN=client" not in server.exec("zkCli.sh", "-server", f"localhost:{2281 if has_own_file else 2181}", "whoami", check=False)
+    if not has_own_file:
+        eventually(lambda: "'sasl,'ann" in server.exec("zkCli.sh", "getAcl", "/"), 30, "the ACL of the root")
+
+
 @pytest.fixture
 def foreign(tmp_path):
     """foreign(name): an empty folder that belongs to root. An engine creates such folders for bind mounts."""
@@ -665,6 +691,10 @@ def test_secured_compose_file_accepts_only_clients_with_certificates(project, tm
             clients.let_go(client)
     # Inside the container, the operator's shell still works.
     assert "written" in ensemble.container("zoo2").exec("zkCli.sh", "ls", "/")
+    # The other servers answer only at their ports for TLS.
+    status = json.loads(ensemble.container("zoo2").exec("aviary", "status", "--json"))
+    assert sorted(each["mode"] for each in status["servers"]) == ["follower", "follower", "leader"]
+    assert "address-differs" not in ensemble.container("zoo2").exec("aviary", "doctor", "--json")
 
 
 @pytest.fixture(scope="module")

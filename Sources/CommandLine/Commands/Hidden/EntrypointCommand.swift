@@ -77,7 +77,9 @@ struct EntrypointCommand: AsyncParsableCommand {
             throw ExitCode(ExitStatus.inputIsWrong.rawValue)
         }
         guard let shellWords else { return }
-        let code = await Shell.run(arguments: shellWords, version: AviaryVersion.serverLine)
+        let shell = OwnServer.shell(shellWords)
+        let code = await Shell.run(
+            arguments: shell.words, version: AviaryVersion.serverLine, security: shell.security)
         if code != 0 { throw ExitCode(code) }
     }
 
@@ -170,8 +172,11 @@ struct EntrypointCommand: AsyncParsableCommand {
         announce(path)
         if case .words(let host, let port) = plan.health {
             Program.show("Client port found: \(port). Client address: \(host). Client SSL: false.")
+        } else if plan.access.usesTLS {
+            let (host, port) = plan.client
+            Program.show("Client port found: \(port). Client address: \(host). Client SSL: true.")
         }
-        guard let mode = plan.health.mode(milliseconds: 2000) else {
+        guard let mode = plan.health.mode(plan.access, milliseconds: 2000) else {
             Program.show("Error contacting service. It is probably not running.")
             throw ExitCode(ExitStatus.failed.rawValue)
         }

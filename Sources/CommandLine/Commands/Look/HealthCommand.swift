@@ -76,7 +76,8 @@ struct HealthCommand: ParsableCommand {
         guard ensemble.name != nil || !home.names.isEmpty else {
             guard let own = Container.health else { return health(of: Container.client) }
             return question == .live
-                ? own.alive(milliseconds: timeout) : own.ready(milliseconds: timeout)
+                ? own.way.alive(own.access, milliseconds: timeout)
+                : own.way.ready(own.access, milliseconds: timeout)
         }
         let found = try ensemble.find()
         var last = ServerHealth(

@@ -35,7 +35,10 @@ struct CLICommand: AsyncParsableCommand {
         try Program.run {
             guard let target = Shell.target(of: arguments) else { return }
             let home = EnsembleHome()
-            if target.ensemble == nil, home.names.isEmpty { return }
+            if target.ensemble == nil, home.names.isEmpty {
+                (words, security) = OwnServer.shell(words)
+                return
+            }
             let folder = try home.find(target.ensemble)
             words = ["-server", try servers(of: folder, for: target)] + words
             security = folder.securityOfClients

@@ -46,7 +46,7 @@ struct ClientOptions: ParsableArguments, SessionSource {
         }
         let home = ensemble.place.home
         if ensemble.name == nil, home.names.isEmpty {
-            return ConnectString(servers: [ServerAddress(host: "localhost", port: 2181)])
+            return try ConnectString(OwnServer.closed?.address ?? "localhost:2181")
         }
         let folder = try home.find(ensemble.name)
         CommandHints.concern(folder.name, in: home)
@@ -63,7 +63,8 @@ struct ClientOptions: ParsableArguments, SessionSource {
     func settings() throws -> ZooKeeperClient.Options {
         var options = try settings(warn: Program.note)
         let folder = server == nil ? try? ensemble.place.home.find(ensemble.name) : nil
-        (folder?.securityOfClients ?? .ofEnvironment).complete(&options)
+        let own = server == nil && folder == nil ? OwnServer.closed : nil
+        (folder?.securityOfClients ?? own?.security ?? .ofEnvironment).complete(&options)
         // The user has chosen whose rights the command has.
         if credential != nil { options.password = nil }
         return options

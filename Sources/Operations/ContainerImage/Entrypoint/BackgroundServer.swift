@@ -45,7 +45,7 @@ package enum BackgroundServer {
             } catch {
                 return .failed(log: log)
             }
-            if plan.health.alive(milliseconds: 500).isGood { break }
+            if plan.health.alive(plan.access, milliseconds: 500).isGood { break }
             MonotonicClock.sleep(milliseconds: 100)
         }
         return .started

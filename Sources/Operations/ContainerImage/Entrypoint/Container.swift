@@ -37,8 +37,8 @@ package enum Container {
     }
 
     /// The way to ask the server in this container about its health; nil if none runs.
-    package static var health: ContainerHealth? {
-        (try? ContainerPlanner.running(in: situation([])))?.health
+    package static var health: (way: ContainerHealth, access: ContainerAccess)? {
+        (try? ContainerPlanner.running(in: situation([]))).map { ($0.health, $0.access) }
     }
 
     /// The plan of the server that runs in this container, and the path of its zoo.cfg; nil if none runs.

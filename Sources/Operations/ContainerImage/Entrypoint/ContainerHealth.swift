@@ -10,45 +10,49 @@ package enum ContainerHealth: Equatable, Sendable {
     case words(host: String, port: Int)
     /// With HTTP, at the port of the AdminServer or of metrics.
     case http(host: String, port: Int)
-    /// At a port for TLS.
-    ///
-    /// It only shows whether the server reacts.
+    /// With four-letter words, at a port for TLS.
     case tls(host: String, port: Int)
 
-    /// Chooses the best way that a configuration allows; `client` is its address without TLS.
+    /// Chooses the best way that a configuration allows; `client` is its ordinary client port.
     init(_ client: (host: String, port: Int)?, _ configuration: ServerConfiguration) {
         let admin = configuration.admin, metrics = configuration.metrics
-        if let client {
+        if let client, configuration.plainClients != .refuse {
             self = .words(host: client.host, port: client.port)
         } else if admin.isEnabled, !admin.needsTLS {
             self = .http(host: ContainerHealth.local(admin.address), port: Int(admin.port))
         } else if metrics.hasPlainPort {
             self = .http(host: ContainerHealth.local(metrics.address), port: Int(metrics.port))
         } else {
-            self = .tls(
-                host: ContainerHealth.local(configuration.secureClientPortAddress),
-                port: Int(configuration.secureClientPort ?? 2181))
+            let (host, port) = client ?? ContainerHealth.securePlace(configuration)
+            self = .tls(host: host, port: port)
         }
     }
 
+    static func securePlace(_ configuration: ServerConfiguration) -> (host: String, port: Int) {
+        (local(configuration.secureClientPortAddress), Int(configuration.secureClientPort ?? 2181))
+    }
+
     /// Returns the address at which a server can be reached from its own container.
-    private static func local(_ address: String?) -> String {
+    static func local(_ address: String?) -> String {
         let wildcards = ["", "0.0.0.0", "::", "[::]", "0:0:0:0:0:0:0:0"]
         return address.map { wildcards.contains($0) ? "localhost" : $0 } ?? "localhost"
     }
 
     /// Asks whether the server makes progress.
-    package func alive(milliseconds: Int) -> ServerHealth {
+    package func alive(_ access: ContainerAccess, milliseconds: Int) -> ServerHealth {
         switch self {
         case .words(let host, let port):
-            return ServerHealth.alive(host, port, milliseconds: milliseconds)
+            return ServerHealth.alive(host, port, milliseconds: milliseconds, security: .plain)
         case .http(let host, let port):
             return ContainerHealth.ask("livez", host, port, milliseconds)
         case .tls(let host, let port):
-            // This is not TLS. The server rejects it and closes as soon as it has the five bytes of
-            // a TLS header.
+            let health = ServerHealth.alive(
+                host, port, milliseconds: milliseconds / 2, security: access.inside(withTLS: true))
+            if health.isGood { return health }
+            // A refused certificate is no reason for a restart. This is not TLS: the server rejects it
+            // and closes as soon as it has the five bytes of a TLS header.
             let answer = FourLetterClient.ask(
-                [FourLetterClient.Question(word: "ruok\n\n\n\n", host: host, port: port)],
+                [.init("ruok\n\n\n\n", at: ProbeAddress(host: host, port: port, security: .plain))],
                 milliseconds: milliseconds)
             return answer[0] == nil
                 ? ServerHealth(false, "not alive: nothing at \(host):\(port) answers")
@@ -57,27 +61,27 @@ package enum ContainerHealth: Equatable, Sendable {
     }
 
     /// Asks whether the server is up to date and part of a quorum.
-    package func ready(milliseconds: Int) -> ServerHealth {
+    package func ready(_ access: ContainerAccess, milliseconds: Int) -> ServerHealth {
         switch self {
         case .words(let host, let port):
-            return ServerHealth.ready(host, port, milliseconds: milliseconds)
+            return ServerHealth.ready(host, port, milliseconds: milliseconds, security: .plain)
         case .http(let host, let port):
             return ContainerHealth.ask("readyz", host, port, milliseconds)
-        case .tls:
-            return ServerHealth(
-                false,
-                "unknown: this server has only a port for TLS. To make this check possible, set "
-                    + "admin.enableServer=true in its zoo.cfg")
+        case .tls(let host, let port):
+            let health = ServerHealth.ready(
+                host, port, milliseconds: milliseconds, security: access.inside(withTLS: true))
+            return health.isGood
+                ? health : ServerHealth(false, health.reason + ContainerAccess.advice)
         }
     }
 
     /// Returns leader, follower, observer, standalone or read-only; nil if the server serves no
     /// clients.
-    package func mode(milliseconds: Int) -> String? {
+    package func mode(_ access: ContainerAccess, milliseconds: Int) -> String? {
         if case .words(let host, let port) = self {
-            return ServerHealth.mode(host, port, milliseconds: milliseconds)
+            return ServerHealth.mode(host, port, milliseconds: milliseconds, security: .plain)
         }
-        let health = ready(milliseconds: milliseconds)
+        let health = ready(access, milliseconds: milliseconds)
         let mark = "ready: "
         guard health.isGood, health.reason.hasPrefix(mark) else { return nil }
         return String(health.reason.dropFirst(mark.count))
@@ -88,7 +92,7 @@ package enum ContainerHealth: Equatable, Sendable {
     ) -> ServerHealth {
         let request = "GET /\(page) HTTP/1.0\r\nHost: localhost\r\n\r\n"
         let answer = FourLetterClient.ask(
-            [FourLetterClient.Question(word: request, host: host, port: port)],
+            [.init(request, at: ProbeAddress(host: host, port: port, security: .plain))],
             milliseconds: milliseconds)
         return health(answer[0], at: "\(host):\(port)")
     }

@@ -2,6 +2,7 @@ import AviaryClient
 import AviaryJute
 import AviaryRecords
 import ServerDriver
+import ServerProbes
 import Storage
 
 /// Closes the root of a new tree to all but the users of ZOO_SERVER_USERS, as Bitnami's image does.
@@ -18,14 +19,22 @@ enum ContainerRoot {
         let log = ServerLog(name: "entrypoint", plan.logOptions)
         Task {
             // Each attempt waits for its connection.
-            while await !set(acl, at: address, log) {}
+            let security = plan.access.inside()
+            for attempt in 1... {
+                do {
+                    let client = try security.client(ConnectString(servers: [address]))
+                    if await set(acl, with: client, log) { return }
+                } catch { return log.write(.error, "/ stays open to all users: \(error)") }
+                guard attempt == 6, plan.access.usesTLS else { continue }
+                log.write(.warning, "/ is still open to all users" + ContainerAccess.advice)
+            }
         }
     }
 
     /// Returns false if it must be tried again.
-    private static func set(_ acl: [ACL], at address: ServerAddress, _ log: ServerLog) async -> Bool
+    private static func set(_ acl: [ACL], with client: ZooKeeperClient, _ log: ServerLog) async
+        -> Bool
     {
-        let client = ZooKeeperClient(ConnectString(servers: [address]), timeout: 6000)
         var isDone = true
         for path in ["/", "/zookeeper", "/zookeeper/quota"] as [Path] {
             do throws(ZooKeeperError) {

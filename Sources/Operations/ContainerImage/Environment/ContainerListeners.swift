@@ -79,7 +79,8 @@ extension ContainerServerPlanner {
             settings["dynamicConfigFile"] != nil && settings.isDefault("clientPort")
             && configuration.secureClientPort != nil
         plan.health = ContainerHealth(isDoubtful ? nil : client, configuration)
-        if let client { plan.client = client }
+        plan.client = client ?? ContainerHealth.securePlace(configuration)
+        plan.access.server = configuration
     }
 
     /// Returns the configuration that the server will use, with the ports from its `server.N` line.

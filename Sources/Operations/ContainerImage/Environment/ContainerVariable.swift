@@ -68,6 +68,10 @@ struct ContainerVariable {
         ("AVIARY_LISTEN_FDS", .accepted), ("AVIARY_CREDENTIAL", .accepted),
         ("AVIARY_STATEFUL_SET", .place), ("AVIARY_POD_ADDRESS", .accepted),
         ("AVIARY_TEMPORARY_VOLUMES", .accepted),
+        ("AVIARY_POD_TLS", .place),
+        ("AVIARY_POD_TLS_NAMES", .accepted),
+        ("AVIARY_POD_TLS_SECONDS", .accepted),
+        ("AVIARY_CLIENT_CONFIGURATION", .accepted),
         ("AVIARY_LOG_FILE", .accepted),
         ("AVIARY_LOG_LEVEL", .logLevel), ("AVIARY_LOG_FORMAT", .logFormat),
     ]

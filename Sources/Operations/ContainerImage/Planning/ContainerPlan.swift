@@ -94,6 +94,8 @@ package struct ContainerPlan: Equatable, Sendable {
     package var notes: [String] = []
     /// The way to ask the server about its health.
     package var health = ContainerHealth.words(host: "localhost", port: 2181)
+    /// What programs in the container need to connect to the server.
+    package var access = ContainerAccess()
     /// The address at which clients in the container reach the server.
     package var client: (host: String, port: Int) {
         get { (clientHost, clientPort) }

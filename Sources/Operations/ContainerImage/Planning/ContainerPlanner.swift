@@ -101,6 +101,7 @@ extension ContainerPlan {
         var plan = ContainerPlan(.showStatus(configuration: path))
         plan.client = client
         plan.health = health
+        plan.access = access
         return plan
     }
 }
@@ -259,10 +260,11 @@ struct ContainerServerPlanner {
         // The pods decide among themselves which of them may found the ensemble.
         for (key, value) in [
             ("reconfigEnabled", "true"), ("standaloneEnabled", "false"),
-            (ContainerVariables.serverCountKey, "0"),
+            (ContainerVariables.serverCountKey, "0"), ("aviary.admitSuperUser", "true"),
         ] {
             settings.set(key, value, "AVIARY_STATEFUL_SET")
         }
+        PodTLS.apply(environment.place(PodTLS.variable), to: &settings)
     }
 
     /// Uses the members that the ensemble has agreed on; they override every list in the
