@@ -151,6 +151,14 @@ auth:
     serverPasswords: ""
 
 tls:
+  # TLS for clients and between the servers, at the usual ports. Clients need a certificate. The pods make a CA in the
+  # Secret NAME-ca, and renew their own certificates.
+  auto: false
+  # To close a running release without an outage, upgrade three times: accepted, preferred, required.
+  stage: required
+  # Further names and addresses for these certificates, such as that of a load balancer.
+  extraNames: []
+  # In place of `auto`: certificates of your own.
   client:
     enabled: false
     # A Secret of the type kubernetes.io/tls with tls.crt, tls.key and ca.crt, as cert-manager writes it.

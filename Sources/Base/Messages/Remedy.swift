@@ -7,6 +7,7 @@ package struct Remedy: Hashable, Sendable {
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start
         case status, stop, supervise, takeover, test, top, tree, up, use, wait, watch
         case leaderMove = "leader move"
+        case tlsSecret = "tls secret"
         case tlsClient = "tls client"
         case tlsRenew = "tls renew"
         case tlsReplaceCA = "tls replace-ca"

@@ -23,7 +23,9 @@ final class PodLeader {
     init(_ context: PodContext, client: ProbeAddress, credential: OperatorCredential) {
         (self.context, self.client) = (context, client)
         let own = ConnectString(servers: [ServerAddress(host: client.host, port: client.port)])
-        session = EnsembleSession(EnsembleAccess(own, credential, of: nil))
+        var access = EnsembleAccess(own, credential, of: nil)
+        access.security = client.security
+        session = EnsembleSession(access)
     }
 
     /// Makes one pass of the reconciler if there is work; returns the milliseconds until the next one.

@@ -30,6 +30,7 @@ package final class PodProgram {
     private let context: PodContext
     private let arguments: [String]
     private let clientPort: Int
+    private let certificates: PodCertificates?
     private var pod: Pod { context.pod }
 
     /// Creates the program; `arguments` are those of `aviary entrypoint`.
@@ -45,6 +46,7 @@ package final class PodProgram {
             pod: pod, api: api, watch: watch, events: PodEvents(pod, api, watch, plan.logOptions),
             volume: PodVolume(plan), control: control, thread: OwnThread("pod"))
         (self.arguments, clientPort) = (arguments, plan.client.port)
+        certificates = try PodCertificates(context)
     }
 
     /// Runs until the server ends, and returns its exit code; `show` gets the plan of its start.
@@ -67,7 +69,9 @@ package final class PodProgram {
             }
             let plan = try Container.prepare(arguments, subcommands: [], adding: variables)
             show(plan)
-            let client = ProbeAddress(host: plan.client.host, port: plan.client.port)
+            let client = ProbeAddress(
+                host: plan.client.host, port: plan.client.port,
+                security: plan.access.security { credential.authentication })
             let manager = PodManager(
                 context, PodLeader(context, client: client, credential: credential),
                 identity: variables[PodProgram.identityName]
@@ -97,6 +101,7 @@ package final class PodProgram {
         }
         while true {
             if let code = result.withLock({ $0 }) { return try code.get() }
+            await certificates?.pass()
             await context.thread.sleep(milliseconds: await manager.pass(isTerminating: isEnding()))
         }
     }
@@ -127,6 +132,7 @@ package final class PodProgram {
                     var text = mounted
                     if text == nil { text = try await pod.credential(context.api) }
                     let credential = OperatorCredential(authentication: text ?? "")
+                    try await certificates?.prepare()
                     if !volume.hasData { try describing { try context.volume.forgetMembers() } }
                     return (variables(members, identity, isFounder, credential), credential)
                 }

@@ -2,6 +2,7 @@ import AviaryRecords
 import ContainerImage
 package import EnsembleRecovery
 import Messages
+import ServerProbes
 
 /// `aviary recover` in a pod: the ensemble goes on with the data of this pod, or with a copy.
 ///
@@ -23,6 +24,8 @@ package struct PodRecovery {
             throw LauncherError("the ConfigMap \(pod.recordName) names no ensemble yet")
         }
         volume = PodVolume(plan)
+        // Without their TLS, servers that still serve would seem lost.
+        ClientSecurity.ofEnvironment = plan.access.security()
         if let best = record.longestHistory, record.reports[best] != record.reports[pod.id] {
             throw LauncherError(
                 "\(pod.name(of: best)) has more data. Recover there, also with a backup: kubectl exec \(pod.name(of: best)) -- "

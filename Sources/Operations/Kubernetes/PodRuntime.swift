@@ -35,7 +35,9 @@ final class PodRuntime: ServerRuntime, EnsembleStore {
         // A pod without an address is not asked: each question would wait for its timeout.
         let asked = staying.filter { $0 == pod.id || cluster.pods?[$0] != nil }.sorted()
         let places = asked.map { id in
-            id == pod.id ? client : ProbeAddress(host: pod.host(of: id), port: client.port)
+            id == pod.id
+                ? client
+                : ProbeAddress(host: pod.host(of: id), port: client.port, security: client.security)
         }
         let summaries = ProbeAddress.summaries(places)
         var view = EnsembleView(

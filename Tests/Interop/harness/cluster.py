@@ -76,6 +76,7 @@ class Namespace:
     def __init__(self, inside: list[str] = INSIDE) -> None:
         self.inside, self.namespace, self.name = inside, f"test-{uuid.uuid4().hex[:6]}", "zk-zookeeper"
         self.writers: list[Writer] = []
+        self.client: dict = {}  # further arguments of kazoo, for `ask` and new writers
         self.kubectl("create", "namespace", self.namespace)
         self.kubectl("label", "namespace", self.namespace, "pod-security.kubernetes.io/enforce=restricted")
 
@@ -112,9 +113,12 @@ class Namespace:
     def aviary(self, ordinal: int, *words: object, check: bool = True) -> str:
         return self.kubectl("exec", self.pod(ordinal), "--", "aviary", *words, check=check)
 
+    def program(self, name: str) -> list[str]:
+        return ["env", f"KAZOO={json.dumps(self.client)}", sys.executable, str(FILES / name)]
+
     def ask(self, ordinal: int, *words: object) -> dict:
         """Asks one server with a session of kazoo, and returns its mode, members and the data of the znodes in `words`."""
-        return json.loads(self.run(sys.executable, FILES / "ask.py", self.pods()[ordinal]["status"]["podIP"], *words))
+        return json.loads(self.run(*self.program("ask.py"), self.pods()[ordinal]["status"]["podIP"], *words))
 
     def leader(self) -> int:
         return eventually(lambda: [each for each in self.pods() if self.ask(each)["mode"] == "leader"], 60, "a leader")[0]
@@ -177,7 +181,7 @@ class Writer:
 
     def __init__(self, space: Namespace) -> None:
         self.errors = tempfile.TemporaryFile("w+")
-        self.process = subprocess.Popen([*space.inside, sys.executable, FILES / "writer.py", f"{space.name}.{space.namespace}:2181"],
+        self.process = subprocess.Popen([*space.inside, *space.program("writer.py"), f"{space.name}.{space.namespace}:2181"],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.errors, text=True)
         self.pause()
 

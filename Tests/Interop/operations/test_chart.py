@@ -33,7 +33,7 @@ def pods(documents: list[dict]) -> dict:
     return found
 
 
-@pytest.mark.parametrize("values", [{}, EVERYTHING])
+@pytest.mark.parametrize("values", [{}, EVERYTHING, {"tls": {"auto": True, "extraNames": ["zk.example.com"]}, "backup": {"enabled": True}}])
 def test_chart_is_valid(values: dict) -> None:
     ran = helm("lint", "--strict", CHART, values=values)
     assert ran.returncode == 0, ran.stdout
@@ -67,6 +67,7 @@ def test_values_reach_the_server() -> None:
     ({"image": {"repository": "bitnamilegacy/zookeeper"}}, "needs Aviary's image"), ({"configuration": "a=b"}, "below `config`"),
     ({"config": {"dataDir": "/x"}}, "own value of dataDir"), ({"tls": {"client": {"enabled": True}}}, "needs secretName"),
     ({"auth": {"client": {"enabled": True}}}, "auth.client needs"), ({"minServerId": 0}, "must be 1"), ({"backup": None}, "--reuse-values"),
+    ({"tls": {"auto": True, "quorum": {"enabled": True, "secretName": "tls"}}}, "its own CA"), ({"tls": {"stage": "closed"}}, "stage"),
 ])
 def test_wrong_values_are_refused_with_a_reason(values: dict, reason: str) -> None:
     ran = helm("template", "zk", CHART, values=values)

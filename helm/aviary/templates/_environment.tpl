@@ -41,6 +41,10 @@
 {{- $_ := set $all "ZOO_DATA_LOG_DIR" ($v.dataLogDir | default "/bitnami/zookeeper/data") }}
 {{- $_ := set $all "JVMFLAGS" $v.jvmFlags }}
 {{- if not $v.persistence.enabled }}{{ $_ := set $all "AVIARY_TEMPORARY_VOLUMES" "true" }}{{ end }}
+{{- if $v.tls.auto }}
+{{- $_ := set $all "AVIARY_POD_TLS" ($v.tls.stage | default "required") }}
+{{- $_ := set $all "AVIARY_POD_TLS_NAMES" (join "," $v.tls.extraNames) }}
+{{- end }}
 {{- /* With Bitnami's names, `extraEnvVars` can replace these. */}}
 {{- $named := dict "tickTime" "ZOO_TICK_TIME" "initLimit" "ZOO_INIT_LIMIT" "syncLimit" "ZOO_SYNC_LIMIT" "snapCount" "ZOO_SNAPCOUNT"
   "maxClientCnxns" "ZOO_MAX_CLIENT_CNXNS" "maxSessionTimeout" "ZOO_MAX_SESSION_TIMEOUT" "preAllocSize" "ZOO_PRE_ALLOC_SIZE"

@@ -10,6 +10,9 @@
 {{- $config = printf "%s%s=%s\n" $config $key $value }}
 {{- end }}
 {{- end }}
+{{- $isAuto := and $.Values.tls.auto (ne (toString $.Values.tls.stage) "accepted") }}
+{{- $stores := "%[1]s.keyStore.location=/run/aviary/tls/backup.pem\n%[1]s.trustStore.location=/run/aviary/tls/ca.pem\n" }}
+{{- if $isAuto }}{{ $config = print $config "sslQuorum=true\n" (printf $stores "ssl.quorum") }}{{ end }}
 {{- if not .existingClaim }}
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -36,6 +39,9 @@ spec:
       annotations:
         # What the backup must share with the servers. As an annotation, a change of it restarts the pod.
         aviary/config: {{ quote $config }}
+        {{- if $isAuto }}
+        aviary/client: {{ print "zookeeper.client.secure=true\n" (printf $stores "zookeeper.ssl") | quote }}
+        {{- end }}
     spec:
       automountServiceAccountToken: false
       {{- include "aviary.podSettings" $ | nindent 6 }}
@@ -57,6 +63,9 @@ spec:
               done
           env:
             - {name: AVIARY_HOME, value: /backup/home}
+            {{- if $isAuto }}
+            - {name: AVIARY_CLIENT_CONFIGURATION, value: /run/aviary/tls/client.properties}
+            {{- end }}
           # Ready: it has all changes but those of the last ten seconds.
           readinessProbe: {exec: {command: [aviary, backup, --status, /backup/zookeeper]}, periodSeconds: 10, timeoutSeconds: 15}
           volumeMounts:
@@ -66,10 +75,21 @@ spec:
             {{- if $hasTLS }}
             - {name: tls-quorum, mountPath: /run/aviary/tls-quorum, readOnly: true}
             {{- end }}
+            {{- if $isAuto }}
+            - {name: tls-own, mountPath: /run/aviary/tls, readOnly: true}
+            {{- end }}
       volumes:
         - {name: backup, persistentVolumeClaim: {claimName: {{ .existingClaim | default $name | quote }}}}
         - {name: config, downwardAPI: {items: [{path: zoo.cfg, fieldRef: {fieldPath: "metadata.annotations['aviary/config']"}}]}}
         - {name: admin, secret: {secretName: {{ include "aviary.adminSecret" $ | quote }}, items: [{key: credential, path: credential}]}}
+        {{- if $isAuto }}
+        # The servers' pods issue and renew this certificate. The backup does not get the key of the CA.
+        - name: tls-own
+          projected:
+            sources:
+              - secret: {name: {{ include "aviary.fullname" $ }}-ca, items: [{key: backup.pem, path: backup.pem}, {key: ca.pem, path: ca.pem}]}
+              - downwardAPI: {items: [{path: client.properties, fieldRef: {fieldPath: "metadata.annotations['aviary/client']"}}]}
+        {{- end }}
         {{- if $hasTLS }}
         {{- include "aviary.tlsVolume" (list $ "quorum") | nindent 8 }}
         {{- end }}

@@ -15,6 +15,9 @@ rules:
   {{- if not .Values.admin.existingSecret }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
   {{- end }}
+  {{- if .Values.tls.auto }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-ca], verbs: [get, patch]}
+  {{- end }}
   - {apiGroups: [""], resources: [events], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -10,3 +10,11 @@ kind: Secret
 metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-operator") | nindent 2 }}
 type: Opaque
 {{- end }}
+{{- if .Values.tls.auto }}
+---
+# The first pod writes the CA here. It outlives the release, as the volumes and the certificates of applications do.
+apiVersion: v1
+kind: Secret
+metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-ca" "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+type: Opaque
+{{- end }}

@@ -85,6 +85,10 @@ spec:
             - {name: data-log, mountPath: {{ quote . }}}
             {{- end }}
             - {name: admin, mountPath: /run/aviary/admin, readOnly: true}
+            {{- if $v.tls.auto }}
+            - {name: tls-ca, mountPath: /run/aviary/ca, readOnly: true}
+            - {name: tls-own, mountPath: /run/aviary/tls}
+            {{- end }}
             {{- range $kind := list "client" "quorum" }}
             {{- if (get $v.tls $kind).enabled }}
             - {name: tls-{{ $kind }}, mountPath: /run/aviary/tls-{{ $kind }}, readOnly: true}
@@ -102,6 +106,10 @@ spec:
             secretName: {{ include "aviary.adminSecret" . | quote }}
             items: [{key: credential, path: credential}]
             optional: {{ empty $v.admin.existingSecret }}
+        {{- if $v.tls.auto }}
+        - {name: tls-ca, secret: {secretName: {{ include "aviary.fullname" . }}-ca, optional: true}}
+        - {name: tls-own, emptyDir: {medium: Memory}}
+        {{- end }}
         {{- range $kind := list "client" "quorum" }}
         {{- if (get $v.tls $kind).enabled }}
         {{- include "aviary.tlsVolume" (list $ $kind) | nindent 8 }}

@@ -25,7 +25,7 @@ struct TLSClientCommand: ParsableCommand {
 
     @OptionGroup var options: TLSCommand.Options
 
-    @Sendable private static func seconds(_ text: String) throws -> Int {
+    @Sendable static func seconds(_ text: String) throws -> Int {
         let seconds = Int((DurationText.milliseconds(text, bareUnit: nil) ?? 0) / 1000)
         guard (1...TLSSpec.lifetimes.upperBound).contains(seconds) else {
             throw ValidationError("it is a duration from 1s to 3650d, such as 90d, not \(text)")

@@ -4,13 +4,16 @@ import Certificates
 import EnsemblePlan
 import Ensembles
 import Formats
+import Kubernetes
 import Messages
 
 /// The subcommand `aviary tls`.
 struct TLSCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tls", abstract: "Show, issue and renew the certificates of 'tls: auto'.",
-        subcommands: [Status.self, TLSClientCommand.self, Renew.self, ReplaceCA.self],
+        subcommands: [
+            Status.self, TLSClientCommand.self, TLSSecretCommand.self, Renew.self, ReplaceCA.self,
+        ],
         defaultSubcommand: Status.self)
 
     /// The options of all its subcommands.
@@ -19,6 +22,12 @@ struct TLSCommand: ParsableCommand {
         @OptionGroup var output: OutputOptions
 
         func find() throws -> ManagedEnsemble {
+            if Pod.current != nil, OwnServer(ensemble) != nil {
+                throw LauncherError(
+                    .misused,
+                    "pods renew their own certificates. For an application: \(run: .tlsSecret, "NAME")"
+                )
+            }
             let found = try ensemble.find()
             guard CertificateKeeper(found.folder).isNeeded else {
                 throw LauncherError(

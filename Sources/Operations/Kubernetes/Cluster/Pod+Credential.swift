@@ -1,4 +1,3 @@
-import AviaryRecords
 import Ensembles
 import Formats
 import Messages
@@ -20,11 +19,10 @@ extension Pod {
     func credential(_ api: KubernetesAPI) async throws(LauncherError) -> String {
         let secret = try await api.update(.secrets, secretName) { secret in
             guard secret["data"]?["credential"] == nil else { return [] }
-            let made = Base64.encode(Array(OperatorCredential.random().authentication.utf8))
-            return [JSONValue.Field("credential", .string(String(decoding: made, as: UTF8.self)))]
+            let made = OperatorCredential.random().authentication
+            return [JSONValue.Field("credential", JSONValue(secret: made.utf8))]
         }
-        let bytes = Base64.decode(secret["data"]?["credential"]?.string ?? "") ?? []
-        return String(String(decoding: bytes, as: UTF8.self).prefix { !$0.isNewline })
+        return String((secret.secretText("credential") ?? "").prefix { !$0.isNewline })
     }
 
     /// Returns the `user:password` for a command in the pod; nil if it cannot be read.

@@ -5,6 +5,7 @@ line. `end`: how many acknowledged writes there were, how many of them are missi
 """
 import json
 import logging
+import os
 import sys
 import threading
 import time
@@ -16,7 +17,7 @@ from kazoo.exceptions import KazooException
 class Writer(threading.Thread):
     def __init__(self, hosts: str) -> None:
         super().__init__(daemon=True)
-        self.client = KazooClient(hosts, timeout=10)
+        self.client = KazooClient(hosts, timeout=10, **json.loads(os.environ.get("KAZOO", "{}")))
         self.client.start(120)
         self.session = self.client.client_id[0]
         self.parent = self.client.retry(self.client.create, "/writer-", sequence=True)

@@ -1,0 +1,35 @@
+// The certificates of applications, from the pods' own CA.
+
+import Certificates
+import ContainerImage
+package import Formats
+import Messages
+import SystemCalls
+
+extension Pod {
+    var adviceForOtherAuthority: String {
+        "the Secret \(authorityName) no longer has the CA of \(name). Restore the Secret, or delete all "
+            + "pods at once and give each application a new certificate"
+    }
+
+    /// Returns a Secret with a new key and certificate for an application, which mounts it at `folder`.
+    package func secret(for application: String, lifetime: Int64, folder: String) async throws
+        -> JSONValue
+    {
+        guard let trusted = try PodCertificates.text(PodTLS.trustStore) else {
+            throw LauncherError("\(set) has no CA. Give the chart the value tls.auto=true")
+        }
+        let stored = try await KubernetesAPI().get(.secrets, authorityName)
+        guard let found = try stored.secretText(PodCertificateOrders.authorityKey).map(authority),
+            found.own.certificate == trusted
+        else { throw LauncherError(adviceForOtherAuthority) }
+        let own = try found.issue(
+            client: application, lifetime: lifetime, now: Int64(WallClock.seconds()))
+        let files = try ClientBundle.files(own, trusted: trusted, folder: folder)
+        return .fields([
+            "apiVersion": .string("v1"), "kind": .string("Secret"),
+            "metadata": .fields(["name": .string("\(set)-tls-\(application)")]),
+            "data": .object(files.map { JSONValue.Field($0.name, JSONValue(secret: $0.bytes)) }),
+        ])
+    }
+}

@@ -1,0 +1,114 @@
+"""The chart's `tls.auto` on a real Kubernetes: the pods make a CA, and manage an ensemble that needs certificates and logins."""
+import base64
+import json
+import pathlib
+
+import pytest
+
+from harness.chart import template
+from harness.cluster import Namespace, say
+from harness.waiting import eventually
+
+pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(1200)]
+
+
+def certify(cluster: Namespace, folder: pathlib.Path, name: str) -> dict:
+    """Gives an application its Secret with the command of the manual, and returns the arguments of kazoo."""
+    cluster.apply(cluster.aviary(0, "tls", "secret", name))
+    for file, content in cluster.get("secret", f"{cluster.name}-tls-{name}")["data"].items():
+        (folder / f"{name}-{file}").write_bytes(base64.b64decode(content))
+    own = str(folder / f"{name}-client.pem")
+    return {"use_ssl": True, "ca": str(folder / f"{name}-ca.pem"), "certfile": own, "keyfile": own}
+
+
+def refuses(cluster: Namespace, client: dict) -> None:
+    usual, cluster.client = cluster.client, client
+    with pytest.raises(AssertionError, match="kazoo"):
+        cluster.ask(0)
+    cluster.client = usual
+    assert cluster.ask(0)
+
+
+def test_backup_does_not_get_the_key_of_the_ca() -> None:
+    [pod] = [each["spec"]["template"]["spec"] for each in template({"tls": {"auto": True}, "backup": {"enabled": True}})
+             if each["kind"] == "Deployment"]
+    [secret] = [each["projected"]["sources"][0]["secret"] for each in pod["volumes"] if "zk-zookeeper-ca" in json.dumps(each)]
+    assert [each["key"] for each in secret["items"]] == ["backup.pem", "ca.pem"] and not pod["automountServiceAccountToken"]
+
+
+def test_running_release_is_closed_and_stays_manageable(cluster: Namespace, tmp_path: pathlib.Path) -> None:
+    def upgrade(count: int, stage: str | None) -> None:
+        cluster.helm({"replicaCount": count, "tls": {"auto": True, "stage": stage} if stage else {}, "backup": {"enabled": True},
+                      "auth": {"client": {"enabled": True, "serverUsers": "ann", "serverPasswords": "secret"}},
+                      "config": {"sessionRequireClientSASLAuth": True}, "extraEnvVars": [{"name": "AVIARY_POD_TLS_SECONDS", "value": "60"}]})
+        cluster.wait_members(count)
+
+    def shown() -> str:
+        """Returns the certificate of the first pod, which must be valid for the name of the service."""
+        text = cluster.run("openssl", "s_client", "-connect", f"{cluster.pods()[0]['status']['podIP']}:2181", "-verify_return_error",
+                           "-CAfile", tls["ca"], "-cert", tls["certfile"], "-verify_hostname", f"{cluster.name}.{cluster.namespace}")
+        return text.split("CERTIFICATE-----")[1]
+
+    def backup(*words: str) -> str:
+        return cluster.kubectl("exec", f"deploy/{cluster.name}-backup", "--", "aviary", *words)
+    cluster.client = login = {"sasl_options": {"mechanism": "DIGEST-MD5", "username": "ann", "password": "secret"}}
+    upgrade(3, None)
+    assert "tls.auto=true" in cluster.aviary(0, "tls", "secret", "orders", check=False)
+    plain = cluster.writer()
+    upgrade(3, "accepted")
+    tls = certify(cluster, tmp_path, "orders")
+    cluster.client = login | tls
+    writer = cluster.writer()
+    upgrade(3, "preferred")
+    plain.check()
+    upgrade(3, "required")
+    first, starts = shown(), cluster.starts()
+    for client in (login, tls, login | {"use_ssl": True, "ca": tls["ca"]}):
+        refuses(cluster, client)
+    for count in (5, 3):
+        upgrade(count, "required")
+    eventually(lambda: shown() != first, 90, "a renewed certificate", 2)
+    assert cluster.starts() == starts
+
+    assert json.loads(cluster.aviary(1, "status", "--json"))["ready"]
+    assert not [each for each in json.loads(cluster.aviary(0, "doctor", "--json")) if each["severity"] == "error"]
+    assert json.loads(cluster.aviary(0, "top", "--by", "client", "--once", "--json"))
+    assert "serves" in cluster.aviary(1, "recover", "--accept-loss", check=False)
+    wanted = (cluster.leader() + 1) % 3
+    cluster.aviary(0, "leader", "move", wanted + 1)
+    assert cluster.leader() == wanted
+    cluster.kubectl("delete", "events", "--field-selector", "reason=HandOver")
+    cluster.kubectl("delete", "pod", cluster.pod(wanted))
+    cluster.wait_members(3)
+    assert any(each.startswith(f"{cluster.pod(wanted)} ends, and") for each in cluster.events())
+
+    cluster.aviary(0, "cli", "create", "/precious", "kept")
+    seen = eventually(lambda: json.loads(backup("history", "/precious", "--data", "/backup/zookeeper", "--json")), 180, "the backup", 2)
+    cluster.aviary(0, "cli", "delete", "/precious")
+    backup("restore", "/backup/zookeeper", "--to", seen["zxid"], "--path", "/precious", "--server", cluster.name,
+           "--credential", "/run/aviary/admin/credential")
+    assert cluster.ask(2, "/precious")["/precious"] == "kept"
+    say(f"longest pause with TLS: {writer.pause()} s")
+    writer.check()
+
+
+def test_one_value_closes_a_release_and_its_ca_can_be_replaced(cluster: Namespace, tmp_path: pathlib.Path) -> None:
+    def restart_all() -> None:
+        cluster.kubectl("delete", "pod", "-l", "app.kubernetes.io/instance=zk,app.kubernetes.io/name=zookeeper")
+        cluster.wait_ready(3)
+    cluster.helm({"replicaCount": 3, "tls": {"auto": True}})
+    cluster.wait_ready(3)
+    old = certify(cluster, tmp_path, "old")
+    cluster.aviary(0, "cli", "create", "/precious", "kept")
+    # Without the stages, in both directions. The CA stays.
+    for client in ({}, old):
+        cluster.helm({"replicaCount": 3, "tls": {"auto": bool(client)}})
+        restart_all()
+        cluster.client = client
+        assert cluster.ask(1, "/precious")["/precious"] == "kept"
+    cluster.kubectl("patch", "secret", f"{cluster.name}-ca", "-p", '{"data": null}')
+    assert "no longer has the CA" in cluster.aviary(0, "tls", "secret", "new", check=False)
+    restart_all()
+    cluster.client = certify(cluster, tmp_path, "new")
+    assert cluster.ask(1, "/precious")["/precious"] == "kept"
+    refuses(cluster, old | {"ca": cluster.client["ca"]})
