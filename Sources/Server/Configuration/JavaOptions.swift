@@ -39,7 +39,11 @@ package enum JavaOptions {
     private static func name(of word: String) -> String { String(word.prefix { $0 != "=" }) }
 
     /// Removes each property that a later option sets again.
-    package static func effective(_ words: [String]) -> [String] {
+    ///
+    /// The agent of the JMX exporter becomes a property, which loses against one that is written out.
+    package static func effective(_ all: [String]) -> [String] {
+        let agents = all.compactMap(JMXExporter.option(inPlaceOf:))
+        let words = agents + all.filter { JMXExporter.option(inPlaceOf: $0) == nil }
         var seen: Set<String> = []
         return words.reversed().filter { !$0.hasPrefix("-D") || seen.insert(name(of: $0)).inserted }
             .reversed()

@@ -1,15 +1,13 @@
 """Tests of the Prometheus endpoint: it has the metric names of Apache ZooKeeper, and a real Prometheus can read it."""
-import json
 import re
 import shutil
 import subprocess
-import urllib.parse
 
 import pytest
 
 from harness import admin, places
 from harness.admin import ask, command
-from harness.prometheus import PROVIDER
+from harness.prometheus import PROVIDER, scraping
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.ours
@@ -65,7 +63,6 @@ def test_metrics_match_the_monitor_command_of_apache_zookeeper(make_server, kazo
 
 @pytest.mark.budget(120)
 def test_a_real_prometheus_scrapes_an_ensemble(make_ensemble, kazoo, tmp_path):
-    assert shutil.which("prometheus"), "prometheus is missing. Tests/Interop/setup.sh installs it"
     ensemble = make_ensemble(3)
     ports = {}
     for server in ensemble:
@@ -78,28 +75,7 @@ def test_a_real_prometheus_scrapes_an_ensemble(make_ensemble, kazoo, tmp_path):
     for number in range(20):
         client.set("/a/b", b"%d" % number)
         client.get("/a/b")
-    targets = ", ".join(f"'127.0.0.1:{port}'" for port in ports.values())
-    (tmp_path / "prometheus.yml").write_text(
-        f"global: {{scrape_interval: 1s, scrape_timeout: 1s}}\n"
-        f"scrape_configs: [{{job_name: zookeeper, static_configs: [{{targets: [{targets}]}}]}}]\n")
-    port = places.free_port()
-    with open(tmp_path / "prometheus.log", "wb") as log:
-        process = subprocess.Popen(
-            ["prometheus", f"--config.file={tmp_path}/prometheus.yml", f"--storage.tsdb.path={tmp_path}/tsdb",
-             f"--web.listen-address=127.0.0.1:{port}", "--log.level=warn"], stdout=log, stderr=log)
-
-    def query(expression):
-        status, _, body = ask(port, "/api/v1/query?query=" + urllib.parse.quote(expression))
-        assert status == 200, body
-        return json.loads(body)["data"]["result"]
-
-    def answers():
-        try:
-            return ask(port, "/-/ready")[0] == 200
-        except OSError:
-            return False
-    try:
-        eventually(answers, 30, "the start of Prometheus")
+    with scraping(tmp_path, zookeeper=ports.values()) as query:
         eventually(lambda: [each["value"][1] for each in query("up")] == ["1"] * 3, 30, "three targets")
         # A server that answers one scrape too late has no metrics until the next one.
         for expression in (*DASHBOARDS, "increase(packets_received[10s])", "jvm_memory_bytes_used / jvm_memory_bytes_max < 0.8",
@@ -109,9 +85,6 @@ def test_a_real_prometheus_scrapes_an_ensemble(make_ensemble, kazoo, tmp_path):
         eventually(lambda: float(query(f'synced_followers{{instance="{leader}"}}')[0]["value"][1]) == 2, 20, "two synced followers")
         eventually(lambda: float(query(f'proposal_count{{instance="{leader}"}}')[0]["value"][1]) >= 23, 20, "23 proposals")
         eventually(lambda: {each["value"][1] for each in query("quorum_size")} == {"3"}, 20, "the size of the quorum")
-    finally:
-        process.terminate()
-        process.wait(20)
 
 
 def test_the_configuration_and_the_alerts_of_the_compose_file_are_valid():

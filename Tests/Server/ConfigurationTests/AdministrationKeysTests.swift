@@ -46,7 +46,7 @@ struct AdministrationKeysTests {
         "autopurge.purgeInterval=1w", "autopurge.purgeInterval=", "autopurge.purgeInterval=m",
         "autopurge.purgeInterval=1 h", "autopurge.purgeInterval=-2",
         "admin.serverPort=70000", "admin.commandURL=commands", "admin.idleTimeout=-1",
-        "metricsProvider.httpPort=x",
+        "metricsProvider.httpPort=x", "aviary.jmxExporter=7071", "aviary.jmxExporter=70000:example",
     ])
     func `an impossible value is an error`(_ line: String) {
         #expect(parse(line).problems.contains { $0.severity == .error })

@@ -62,6 +62,7 @@ private let effective = [
     "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
     "metricsProvider.exportJvmInfo=false", "4lw.commands.whitelist=*", "audit.enable=true",
     "aviary.recordClients=false", "aviary.slowRequestMs=1", "aviary.otlpEndpoint=http://h:4318",
+    "aviary.jmxExporter=7071:lowercase", "aviary.jmxExporter=[::1]:7071:/a.yml",
     "aviary.console=off", "aviary.console.hosts=zk.example.com", "aviary.console.changes=true",
     "readonlymode.enabled=true", "messageTracker.Enabled=true", "messageTracker.BufferSize=3",
     "netty.server.earlyDropSecureConnectionHandshakes=true", "multiAddress.enabled=true",

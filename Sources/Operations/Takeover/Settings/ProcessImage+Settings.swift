@@ -67,7 +67,7 @@ extension ProcessImage {
     var serverOptions: [String] {
         let isOurs = LocalServer.product(in: words) == .aviary
         let all = isOurs ? sourced(beside: words[2]).javaFlags : optionsOfJava.words
-        return JavaOptions.effective(all.filter { $0.hasPrefix("-D") && !JavaOptions.isOfLog($0) })
+        return JavaOptions.effective(all).filter { $0.hasPrefix("-D") && !JavaOptions.isOfLog($0) }
     }
 
     /// The variable that gives a server of Aviary the same properties; nil if there are none.

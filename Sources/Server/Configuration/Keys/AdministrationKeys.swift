@@ -59,6 +59,8 @@ package struct MetricsConfiguration: Equatable, Sendable {
     /// Whether the metrics include figures of the process, some with the names of a JVM
     /// (`metricsProvider.exportJvmInfo`).
     package var exportsProcess = true
+    /// The port with the names of the JMX exporter; nil if there is none (`aviary.jmxExporter`).
+    package var jmxExporter: JMXExporter?
 
     /// Whether a port accepts plain connections.
     package var hasPlainPort: Bool { isEnabled && (securePort == nil || namedPort != nil) }
@@ -89,6 +91,7 @@ extension ConfigurationKey {
         .number("aviary.slowRequestMs", .fromZero) { $0.slowRequestMilliseconds = $1 },
         ConfigurationKey("aviary.otlpEndpoint") { $0.readCollector($1.value.trimmed, $1) },
         ConfigurationKey("metricsProvider.className") { $0.readProvider($1.value.trimmed, $1) },
+        ConfigurationKey("aviary.jmxExporter") { $0.readJMXExporter($1.value.trimmed, $1) },
         .text("metricsProvider.httpHost", \.metrics.address),
         .number("metricsProvider.httpPort", .ports) {
             $0.metrics.namedPort = UInt16(truncatingIfNeeded: $1)

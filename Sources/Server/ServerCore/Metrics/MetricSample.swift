@@ -31,6 +31,15 @@ package struct MetricSample: Equatable, Sendable {
         self.value = value
     }
 
+    /// The value, if it is one number.
+    var number: Double? {
+        switch value {
+        case .gauge(let number), .counter(let number): Double(number)
+        case .decimal(let text): Double(text)
+        case .text, .summary: nil
+        }
+    }
+
     /// The keys of `mntr` without `zk_`, with their values.
     ///
     /// A summary has several of them.

@@ -6,7 +6,8 @@ import SystemCalls
 /// Two have the names of a JVM, because common alerts divide one by the other: the memory in use
 /// and the memory available.
 enum ProcessMetrics {
-    static func text() -> String {
+    /// Returns the text; `hasLaterNames` adds the names that the JMX exporter has since its release 1.0.
+    static func text(hasLaterNames: Bool = false) -> String {
         var lines: [String] = []
         func add(_ name: String, _ type: String, _ value: String, labels: String = "") {
             lines.append(
@@ -25,6 +26,10 @@ enum ProcessMetrics {
             add("process_virtual_memory_bytes", "gauge", "\(virtual).0")
             add("jvm_memory_bytes_used", "gauge", "\(resident).0", labels: "{area=\"heap\"}")
             add("jvm_memory_bytes_max", "gauge", "\(memoryMax).0", labels: "{area=\"heap\"}")
+            if hasLaterNames {
+                add("jvm_memory_used_bytes", "gauge", "\(resident).0", labels: "{area=\"heap\"}")
+                add("jvm_memory_max_bytes", "gauge", "\(memoryMax).0", labels: "{area=\"heap\"}")
+            }
         }
         if let threads = field("Threads:") {
             add("jvm_threads_current", "gauge", "\(threads).0")

@@ -13,6 +13,7 @@ extension RunningServer {
     /// If one is not available, the server only logs a warning.
     func administer(_ host: ReplicaHost) {
         let admin = files.configuration.admin, metrics = files.configuration.metrics
+        defer { openJMXExporter(host) }
         guard admin.isEnabled || metrics.isEnabled else { return }
         let loop = httpGroup.next()
         if admin.isEnabled {
@@ -57,6 +58,17 @@ extension RunningServer {
             return String(digest.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 16)
         }
         return settings
+    }
+
+    private func openJMXExporter(_ host: ReplicaHost) {
+        guard let exporter = files.configuration.metrics.jmxExporter, let dialect = exporter.dialect
+        else { return }
+        let loop = httpGroup.next()
+        let responder = JMXResponder(host, dialect, files.configuration, on: loop)
+        open(
+            HTTPListener(on: loop, responder, idleTimeout: .seconds(60)), exporter.address,
+            exporter.port, "metrics with the names of the JMX exporter",
+            keys: "choose another port in aviary.jmxExporter")
     }
 
     private func openMetrics(_ host: ReplicaHost, on loop: any EventLoop) {

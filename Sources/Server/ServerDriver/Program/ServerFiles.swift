@@ -69,6 +69,7 @@ struct ServerFiles {
             membership: parsed.configuration.membership)
         files.properties = environment.properties(parsed.configuration)
         problems += parsed.problems
+        problems += files.readExporterRules(in: fileSystem)
         problems += files.findFormerFolders(in: fileSystem)
         problems += files.readMembers(in: fileSystem)
         problems += files.readLogins(in: fileSystem)
