@@ -415,8 +415,9 @@ let package = Package(
         tests(
             "Operations/BackupsTests",
             [
-                "AviaryJute", "AviaryRecords", "Backups", "DataHistory", "ServerDriver",
-                "ServerHosts", "ServerProbes", "Simulation", "Specs", "Storage", "SystemCalls",
+                "AviaryJute", "AviaryRecords", "Backups", "DataHistory", "Ensembles",
+                "ServerDriver", "ServerHosts", "ServerProbes", "Simulation", "Specs", "Storage",
+                "SystemCalls",
             ]),
         tests(
             "Operations/OperationsTests",

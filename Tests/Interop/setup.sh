@@ -128,6 +128,7 @@ conda_program() {
 system_packages
 conda_program helm kubernetes-helm
 conda_program actionlint actionlint
+conda_program rclone rclone
 virtual_environment
 reference_server
 c_client

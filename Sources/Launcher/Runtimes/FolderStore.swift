@@ -137,6 +137,7 @@ final class FolderStore: EnsembleStore {
     func finish() throws {
         try folder.save(desired)
         try folder.forgetWanted()
+        folder.forgetRemovedBackup()
         try keeper.renew()
     }
 

@@ -114,6 +114,43 @@ package enum EnsembleSchema {
               "maximum": 64780,
               "description": "The first port; all others follow from it."
             },
+            "backup": {
+              "description": "The backup that the supervisor keeps running: a folder, or the long form.",
+              "oneOf": [
+                {
+                  "type": "string",
+                  "pattern": "^/"
+                },
+                {
+                  "type": "object",
+                  "additionalProperties": false,
+                  "properties": {
+                    "folder": {
+                      "type": "string",
+                      "description": "On the machine of the launcher.",
+                      "pattern": "^/"
+                    },
+                    "command": {
+                      "type": "string",
+                      "description": "Reads the backup as a tar stream."
+                    },
+                    "keep": {
+                      "type": "string",
+                      "description": "How far back the folder reaches, such as 7d. Default: to the beginning."
+                    },
+                    "rotate": {
+                      "type": "string",
+                      "description": "After this time the stream ends, and the command starts again."
+                    },
+                    "trial": {
+                      "type": "string",
+                      "description": "The time between two trial restores.",
+                      "default": "1h"
+                    }
+                  }
+                }
+              ]
+            },
             "tls": {
               "description": "TLS for clients, between servers and at the admin port. auto: the launcher makes and renews the certificates. manual: config names them.",
               "oneOf": [

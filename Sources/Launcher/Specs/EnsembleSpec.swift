@@ -28,6 +28,8 @@ package struct EnsembleSpec: Equatable, Sendable {
     package var portBase: Int?
     /// TLS for all ports; nil leaves an existing ensemble as it is, so that no omission opens it.
     package var tls: TLSSpec?
+    /// The backup that the supervisor keeps running; nil for none.
+    package var backup: BackupSpec?
     package init(name: String, runtime: RuntimeKind, config: [ConfigEntry], servers: [ServerSpec]) {
         self.name = name
         self.runtime = runtime

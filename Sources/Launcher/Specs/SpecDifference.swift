@@ -13,7 +13,7 @@ package struct SpecDifference: Equatable, Sendable {
         case place
         /// The location of the data.
         case directory
-        /// A value that only the launcher uses, such as the way to reach the host.
+        /// What only the launcher uses, such as the way to reach a host.
         case reach
         /// A server that only one of the specs has.
         case member
@@ -40,7 +40,7 @@ package struct SpecDifference: Equatable, Sendable {
     /// A change that all servers share appears once.
     package static func between(_ old: EnsembleSpec, _ new: EnsembleSpec) -> [SpecDifference] {
         var changes: [(kind: Kind, change: SettingChange, servers: [Int])] = []
-        var all: [SpecDifference] = []
+        var all = BackupSpec.differences(old.backup, new.backup)
         var count = 0
         for server in new.servers {
             guard let before = old.servers.first(where: { $0.id == server.id }) else {

@@ -6,8 +6,7 @@ import YAML
 package enum SpecParser {
     package static let keys = [
         "version", "ensemble", "runtime", "docker", "ssh", "supervise", "repair", "listen", "ports",
-        "tls", "config",
-        "servers",
+        "tls", "config", "servers", "backup",
     ]
     package static let serverKeys = [
         "id", "host", "clientHost", "listen", "role", "ports", "dataDir", "dataLogDir", "group",
@@ -65,6 +64,7 @@ package enum SpecParser {
         let repair = reader.repair(
             fields["repair"], runtime, config: config + servers.flatMap(\.config))
         let image = reader.image(fields["docker"], runtime)
+        let backup = reader.backup(fields["backup"], runtime)
         let ssh = reader.ssh(fields["ssh"], runtime)
         let tls = reader.tls(fields["tls"], runtime, configs: servers.map { config + $0.config })
         if runtime == .docker { SpecReader.name(&servers, in: named) }
@@ -77,6 +77,7 @@ package enum SpecParser {
         (spec.supervise, spec.repair) = (supervise, repair)
         spec.listen = listen
         spec.portBase = reader.portBase
+        spec.backup = backup
         spec.image = image
         spec.ssh = ssh
         spec.tls = tls

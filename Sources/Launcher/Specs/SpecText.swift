@@ -13,6 +13,7 @@ extension EnsembleSpec {
         if let repair { lines.append("repair: \(repair.json.text)") }
         if let listen { lines.append("listen: \(SpecText.scalar(listen))") }
         if let portBase { lines.append("ports: \(portBase)") }
+        if let backup { lines.append("backup: \(backup.json.text)") }
         if let tls { lines.append("tls: \(tls.text)") }
         lines += SpecText.config(config, indent: "")
         lines.append("servers:")
@@ -35,6 +36,7 @@ extension EnsembleSpec {
         if let repair { fields.append(JSONValue.Field("repair", repair.json)) }
         if let listen { fields.append(JSONValue.Field("listen", .string(listen))) }
         if let portBase { fields.append(JSONValue.Field("ports", .integer(portBase))) }
+        if let backup { fields.append(JSONValue.Field("backup", backup.json)) }
         if let tls { fields.append(JSONValue.Field("tls", tls.json)) }
         if !config.isEmpty { fields.append(JSONValue.Field("config", SpecText.json(config))) }
         fields.append(

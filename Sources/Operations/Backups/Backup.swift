@@ -13,6 +13,12 @@ package final class Backup {
         package var keep: Int64?
         /// The command that gets the stream; nil if there is none.
         package var command: String?
+        /// The time after which the command gets a new stream, in milliseconds; nil for never.
+        package var rotate: Int64?
+        /// The time between two trial restores, in milliseconds; nil for none.
+        package var trial: Int64?
+        /// Whether the backup ends if its command fails ten times and has never worked.
+        package var givesUp = true
         /// Finds where the members tell of their clients, as far as this program can ask or read it.
         package var clients: @Sendable (Membership) -> [ClientSource] = { _ in [] }
 
@@ -37,20 +43,23 @@ package final class Backup {
 
     private var ensemble: ObservedEnsemble
     private var observer: any Observer
-    private var watch = ObserverWatch()
+    private(set) var watch = ObserverWatch()
     private let auditor: Auditor
+    private let trial: TrialRestore
+    /// Gets each status, and the time up to which the folder and the command have everything.
+    var report: ((BackupStatus, Int64?) -> Void)?
     private var stream: StreamRun?
     private var need: SnapshotNeed
     /// How far an earlier run has come; nil if the backup is new.
     private let former: BackupEnd?
-    private var last: Zxid
+    private(set) var last: Zxid
     private var problem: String?
     /// When the observer starts again after a failure; nil while it runs.
     private var restartAt: Double?
     private var pause = Backup.pauses.lowerBound
     /// Whether the next start of the observer is no failure.
     private var isRestarting = false
-    private var hasBegun = false
+    private(set) var hasBegun = false
     private var nextUpkeep = 0.0
     private let clients: ClientCollector
     private var nextCopy = 0.0
@@ -79,9 +88,14 @@ package final class Backup {
         need = SnapshotNeed(keep: settings.keep)
         keepClock = KeepClock(in: fileSystem)
         auditor = Auditor(of: files.path)
+        trial = TrialRestore(of: files.path)
         observer = ensemble.observer(of: files)
         if let command = settings.command {
-            stream = StreamRun(command, of: files.path) { say(Message($0)) }
+            stream = StreamRun(
+                command, of: files.path, rotate: settings.rotate, givesUp: settings.givesUp
+            ) {
+                say(Message($0))
+            }
         }
     }
 
@@ -247,6 +261,9 @@ package final class Backup {
         for damage in auditor.takeDamage() { replace(damage) }
         if let damage = stream?.damage { leave(damage) }
         auditor.run()
+        if let interval = settings.trial, hasBegun, watch.isInStep {
+            trial.run(every: interval, reaching: last, say: say)
+        }
         if now >= nextCopy, hasBegun, let part = try? files.part {
             nextCopy = now + Backup.copyPause
             clients.run(into: part, ensemble.members)
@@ -366,14 +383,9 @@ package final class Backup {
         status.isOver = isOver
         status.since = since
         status.command = stream?.complaint
-        // No sync: after a loss of power the next second writes it again.
-        let text = Array((status.json.text + "\n").utf8)
-        let temporary = files.statusPath + ".tmp"
-        do throws(StorageError) {
-            try fileSystem.open(temporary, .replace).write(text.rawSpan, at: 0)
-            try fileSystem.rename(temporary, to: files.statusPath)
-        } catch {
-            // On a full disk the former status stays. It says when it was written.
-        }
+        status.trial = trial.result
+        status.write(in: files.path)
+        let read = stream == nil ? .max : stream?.delivered
+        report?(status, read.flatMap { read in status.complete.map { min($0, read) } })
     }
 }

@@ -1,3 +1,4 @@
+internal import Ensembles
 internal import Formats
 package import Messages
 internal import ServerHosts
@@ -12,6 +13,14 @@ package struct BackupJob {
     package var keep: (text: String, milliseconds: Int64)?
     /// The command that reads the stream.
     package var command: String?
+    /// The times between two streams and between two trial restores, in milliseconds.
+    package var rotate: Int64?, trial: Int64?
+    /// Whether the job ends as soon as it has the present data.
+    package var isSingle = false
+    /// How long a single backup waits for a connection, in seconds.
+    package var timeout = 60.0
+    /// See `Backup.report`; only the backup of a spec has it.
+    var report: ((BackupStatus, Int64?) -> Void)?
     private let source: BackupSource
 
     package init(of source: BackupSource) { self.source = source }
@@ -25,7 +34,10 @@ package struct BackupJob {
     ) async throws {
         let folder = directory.map(Files.absolute) ?? TemporaryBackup.newFolder()
         var settings = Backup.Settings()
-        settings.command = command
+        settings.command = isSingle ? nil : command
+        (settings.rotate, settings.trial) = (rotate, trial)
+        // The supervisor would start it again, and each start would trust the command and reset the lag.
+        settings.givesUp = report == nil
         // Without a folder of the user, only the stream keeps anything.
         settings.keep = directory == nil ? 60_000 : keep?.milliseconds
         settings.clients = { [source] in source.clients(of: $0) }
@@ -36,9 +48,12 @@ package struct BackupJob {
         let backup = try await Backup(to: files, settings, say: say) { [source] in
             try await source.find()
         }
+        backup.report = report
         defer {
-            if let container = backup.container { source.tidy(container) }
+            // `down` waits for the backup of a spec, and then removes the network itself.
+            if let container = backup.container, report == nil { source.tidy(container) }
         }
+        if isSingle { try await runOnce(backup, in: folder, say: say, until: isOver) }
         // Another ensemble may be the current one when the user needs this.
         let target =
             source.managedName.map { ["--ensemble", $0] } ?? ["--into", "EMPTY_DIRECTORY"]
@@ -50,6 +65,8 @@ package struct BackupJob {
             try? BackupOptions.write(
                 [
                     ("--keep", keep?.text), ("--command", command),
+                    ("--rotate", rotate.map { "\($0 / 1000)s" }),
+                    ("--trial", trial.map { "\($0 / 1000)s" }),
                     ("--credential", source.credential.map(Files.absolute)),
                 ], in: folder)
             advise("To restore a moment: \(restore(ShellWord.quoted(folder)))")
@@ -59,7 +76,39 @@ package struct BackupJob {
                 "To restore from the stream: unpack it with 'tar -x' in an empty folder, then: "
                     ++ "\(restore("FOLDER"))")
         }
-        try await backup.run(until: isOver)
+        if !isSingle { try await backup.run(until: isOver) }
+    }
+
+    /// Copies the present data, proves it by a trial restore, and only then gives it to the command.
+    private func runOnce(
+        _ backup: Backup, in folder: String, say: @escaping @Sendable (Message) -> Void,
+        until isOver: (Duration) async -> Bool
+    ) async throws {
+        var end = MonotonicClock.seconds() + timeout
+        var isInterrupted = false
+        var isComplete: Bool { backup.watch.isInStep && backup.hasBegun }
+        try await backup.run { time in
+            if backup.watch.isCopying { end += time / .seconds(1) }
+            if isComplete || MonotonicClock.seconds() > end { return true }
+            isInterrupted = await isOver(time)
+            return isInterrupted
+        }
+        if isInterrupted { throw LauncherError(.interrupted, "interrupted: no backup was made") }
+        guard isComplete else {
+            let reason = backup.watch.reason ?? "no leader has answered"
+            throw LauncherError(.unreachable, "no backup was made: \(reason)")
+        }
+        let result = TrialRestore(of: folder).perform(reaching: backup.last)
+        var status = BackupStatus(of: folder)
+        status?.trial = result
+        status?.isSingle = true
+        status?.write(in: folder)
+        guard result.problem == nil else { throw LauncherError(result.text(at: result.time)) }
+        say(Message(result.text(at: result.time)))
+        if let command, let problem = StreamRun.once(command, of: folder, say: { say(Message($0)) })
+        {
+            throw LauncherError("the backup was not stored: \(problem)")
+        }
     }
 }
 

@@ -1,4 +1,6 @@
+internal import AviaryJute
 internal import DataHistory
+package import Ensembles
 package import Formats
 internal import Storage
 import SystemCalls
@@ -24,6 +26,10 @@ package struct BackupStatus: Equatable, Sendable {
     package var command: String?
     /// Whether the backup has ended.
     package var isOver = false
+    /// Whether it was meant to end: `--once`.
+    package var isSingle = false
+    /// The last trial restore of this run; nil if there was none.
+    package var trial: TrialResult?
 
     static func path(in folder: String) -> String { folder + "/status.json" }
 
@@ -48,6 +54,8 @@ package struct BackupStatus: Equatable, Sendable {
         problem = json["problem"]?.string
         command = json["command"]?.string
         isOver = json["ended"] == .bool(true)
+        isSingle = json["once"] == .bool(true)
+        trial = TrialResult(json["trial"])
     }
 
     /// Reads the status of a backup after a sign that the backup still runs; nil if the folder is none.
@@ -72,6 +80,18 @@ package struct BackupStatus: Equatable, Sendable {
         return first
     }
 
+    /// Replaces the file without a sync: after a loss of power the next second writes it again.
+    func write(in folder: String) {
+        let (path, fileSystem) = (BackupStatus.path(in: folder), POSIXFileSystem())
+        let text = Array((json.text + "\n").utf8)
+        do throws(StorageError) {
+            try fileSystem.open(path + ".tmp", .replace).write(text.rawSpan, at: 0)
+            try fileSystem.rename(path + ".tmp", to: path)
+        } catch {
+            // On a full disk the former status stays. It says when it was written.
+        }
+    }
+
     /// The content of the file.
     package var json: JSONValue {
         .fields([
@@ -79,7 +99,7 @@ package struct BackupStatus: Equatable, Sendable {
             "completeMs": JSONValue(complete.map { Int($0) }), "zxid": .string(zxid),
             "sinceMs": JSONValue(since.map { Int($0) }), "problem": JSONValue(problem),
             "command": JSONValue(command), "ended": .bool(isOver),
-        ])
+        ]).setting("trial", trial?.json).setting("once", isSingle ? .bool(true) : nil)
     }
 
     /// Whether the backup runs at this time.
@@ -117,6 +137,7 @@ package struct BackupStatus: Equatable, Sendable {
             if runs(at: now), let problem { lines.append(problem) }
         }
         if runs(at: now), let command { lines.append("Its command: \(command).") }
+        if let trial { lines.append(trial.text(at: now)) }
         if let since {
             lines.append("The first moment that can be restored is \(HistoryText.time(since)).")
         }

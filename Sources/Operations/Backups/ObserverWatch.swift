@@ -48,6 +48,9 @@ package struct ObserverWatch: Sendable {
     /// The observer's view from before this time is out of date.
     private var wokenAt = Int64.min
 
+    /// Whether the observer gets the data of the ensemble now.
+    var isCopying: Bool { copy != nil }
+
     /// Creates the watch of an observer that starts now.
     package init() {}
 

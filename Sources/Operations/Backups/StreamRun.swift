@@ -9,6 +9,8 @@ final class StreamRun: Sendable {
     private struct State {
         var isStopped = false
         var isOver = false
+        /// Whether the last stream has ended for the next one, which has not begun.
+        var isRotated = false
         /// Where the next command goes on if this one fails; nil before the first snapshot.
         ///
         /// It is what was sent a minute or two ago. The command may not have stored later bytes yet.
@@ -23,6 +25,7 @@ final class StreamRun: Sendable {
         var damage: BackupStream.Damage?
         var complaint: String?
         var failure: String?
+        var delivery = StreamDelivery()
     }
 
     /// How often a command is started that ends soon each time.
@@ -38,21 +41,45 @@ final class StreamRun: Sendable {
 
     private let command: String
     private let path: String
+    /// The time after which a stream ends and the next one begins, in milliseconds; nil for never.
+    private let rotate: Int64?
     private let say: @Sendable (String) -> Void
     private let state: Mutex<State> = Mutex(State())
 
     /// Starts the command with the stream of the backup in the folder at `path`.
-    init(_ command: String, of path: String, say: @escaping @Sendable (String) -> Void) {
-        self.command = command
-        self.path = path
-        self.say = say
-        DispatchQueue(label: "stream").async { self.run() }
+    convenience init(
+        _ command: String, of path: String, rotate: Int64? = nil, givesUp: Bool = true,
+        say: @escaping @Sendable (String) -> Void
+    ) {
+        self.init(command, path, rotate, say)
+        DispatchQueue(label: "stream").async { self.run(givesUp: givesUp) }
     }
+
+    private init(
+        _ command: String, _ path: String, _ rotate: Int64?,
+        _ say: @escaping @Sendable (String) -> Void
+    ) {
+        (self.command, self.path, self.rotate, self.say) = (command, path, rotate, say)
+    }
+
+    /// Gives the command what a backup has now; returns why that has failed, or nil.
+    static func once(
+        _ command: String, of path: String, say: @escaping @Sendable (String) -> Void
+    ) -> String? {
+        let run = StreamRun(command, path, nil, say)
+        run.stop()
+        return run.runOnce()
+    }
+
+    /// Up to when the command has everything, in milliseconds since 1970; nil if that is unknown.
+    var delivered: Int64? { state.withLock { $0.delivery.time } }
 
     /// Which files the command still needs; nil if it needs none yet.
     var position: KeepRule.Position? { state.withLock { $0.position } }
     /// What the user should know about the command; nil if it reads.
-    var complaint: String? { state.withLock { $0.complaint } }
+    var complaint: String? {
+        state.withLock { $0.complaint ?? (rotate == nil ? nil : $0.delivery.problem) }
+    }
     /// The damage at which the stream waits for the next part; nil if there is none.
     var damage: BackupStream.Damage? { state.withLock { $0.damage } }
     /// Why the command is not started again; nil if it is.
@@ -76,12 +103,21 @@ final class StreamRun: Sendable {
     private var isStopped: Bool { state.withLock { $0.isStopped } }
     private var interruption: String? { state.withLock { $0.interruption } }
 
-    private func run() {
+    private func run(givesUp: Bool) {
         var attempts = 0
         var hasWorked = false
         while !isStopped {
+            // An archive without a snapshot would look like the newest backup.
+            guard rotate == nil || hasSnapshot else {
+                MonotonicClock.sleep(milliseconds: 100)
+                continue
+            }
             let begun = MonotonicClock.seconds()
-            guard let problem = runOnce() else { break }
+            guard let problem = runOnce() else {
+                (attempts, hasWorked) = (0, true)
+                continue
+            }
+            state.withLock { $0.delivery.failed(problem) }
             guard !isStopped else {
                 say(problem)
                 break
@@ -91,7 +127,7 @@ final class StreamRun: Sendable {
             }
             attempts += 1
             // A command that has worked may need a network that is away for hours.
-            guard hasWorked || attempts < StreamRun.attemptsMax else {
+            guard !givesUp || hasWorked || attempts < StreamRun.attemptsMax else {
                 state.withLock { $0.failure = problem }
                 break
             }
@@ -102,7 +138,14 @@ final class StreamRun: Sendable {
                 MonotonicClock.sleep(milliseconds: 50)
             }
         }
+        // The backup has grown while the command stored the last stream.
+        if state.withLock({ $0.isRotated }), let problem = runOnce() { say(problem) }
         state.withLock { $0.isOver = true }
+    }
+
+    private var hasSnapshot: Bool {
+        var stream = BackupStream(path, in: POSIXFileSystem(), after: position)
+        return (try? stream.next(now: StreamRun.now))?.isEmpty != true
     }
 
     private func complain(_ text: String) {
@@ -115,7 +158,7 @@ final class StreamRun: Sendable {
     /// Runs the command once; returns why it has ended, or nil if the backup has ended it.
     private func runOnce() -> String? {
         let former = state.withLock { state in
-            (state.interruption, state.sent) = (nil, nil)
+            (state.interruption, state.sent, state.isRotated) = (nil, nil, false)
             (state.silentSince, state.isSilenceTold) = (nil, false)
             return state.position
         }
@@ -125,6 +168,7 @@ final class StreamRun: Sendable {
             var program = StreamCommand(command, adding: ["AVIARY_BACKUP_START=\(String(start))"])
         else { return "the command cannot be started" }
         var stream = BackupStream(path, in: POSIXFileSystem(), after: former)
+        let begun = MonotonicClock.seconds()
         while interruption == nil {
             // What the backup has when it is stopped still belongs to the stream.
             let isLast = isStopped
@@ -137,21 +181,40 @@ final class StreamRun: Sendable {
             state.withLock { [damage = stream.damage] in $0.damage = damage }
             guard send(bytes, to: program) else { break }
             guard bytes.isEmpty else { continue }
-            if isLast {
-                _ = send(TarHeader.end, to: program)
-                let ending = program.finish(seconds: StreamRun.timeout)
-                if ending != .exited(status: 0) {
-                    say("the command ended \(ending?.text ?? "not at all")")
-                }
-                return nil
-            }
             if program.ended() != nil { break }
+            let age = MonotonicClock.seconds() - begun
+            if stream.position != nil, stream.damage == nil {
+                let isProven = rotate == nil && age > StreamRun.soundSeconds
+                state.withLock { $0.delivery.read(at: StreamRun.now, isProven: isProven) }
+            }
+            if isLast || Int64(age * 1000) >= rotate ?? .max {
+                return finish(&program, at: stream.position, isLast: isLast)
+            }
             MonotonicClock.sleep(milliseconds: 250)
         }
         let reason = interruption
         // A command that hangs does not notice the end of its input either.
         let ending = program.end(seconds: silence > StreamRun.silenceMax ? 10 : StreamRun.timeout)
         return reason ?? "the command ended \(ending?.text ?? "not at all")"
+    }
+
+    /// Ends a stream; returns why the command has not stored it, or nil.
+    private func finish(
+        _ program: inout StreamCommand, at position: KeepRule.Position?, isLast: Bool
+    ) -> String? {
+        let (time, timeout) = (StreamRun.now, StreamRun.timeout)
+        _ = send(TarHeader.end, to: program)
+        let ending = isLast ? program.finish(seconds: timeout) : program.end(seconds: timeout)
+        guard ending == .exited(status: 0) else {
+            return "the command ended \(ending?.text ?? "not at all")"
+        }
+        state.withLock { state in
+            state.isRotated = !isLast
+            guard let position, state.interruption == nil else { return }
+            state.position = position
+            state.delivery.read(at: time, isProven: true)
+        }
+        return nil
     }
 
     /// Remembers where the stream is.

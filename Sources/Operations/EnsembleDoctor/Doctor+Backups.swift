@@ -1,5 +1,8 @@
 // Whether an earlier moment of the ensemble can be brought back.
 
+import Backups
+import Ensembles
+import Formats
 import Messages
 
 /// What this machine knows of the backups of an ensemble.
@@ -10,6 +13,8 @@ package enum BackupFact: Equatable, Sendable {
     case stopped(folder: String, options: String = "")
     /// It runs, and lacks more than the last seconds.
     case behind(folder: String, reason: String)
+    /// It runs, and its last trial restore has failed.
+    case unrestorable(reason: String)
 }
 
 extension Doctor {
@@ -36,6 +41,8 @@ extension Doctor {
                     "the backup in \(folder) does not run: it lacks all newer writes",
                     remedy: "\(run: .backup, word(folder), source, options)")
             ]
+        case .unrestorable(let reason):
+            return [Doctor.failedTrial(reason, remedy: "\(run: .backup, "NEW_DIR", source)")]
         case .behind(let folder, let reason):
             return [
                 Finding(
@@ -43,6 +50,33 @@ extension Doctor {
                     remedy: "\(run: .backup, "--status", word(folder))")
             ]
         }
+    }
+
+    /// Judges the backup that the spec asks for; no other backup makes up for it.
+    static func examine(_ report: BackupReport, in folder: EnsembleFolder) -> [Finding] {
+        let log = Message("tail \(ShellWord.quoted(folder.backupLogPath))")
+        let text = "the \(report.summary)"
+        var findings: [Finding] = []
+        if report.pid == nil {
+            let start: Message = "\(run: .up, "--detach", "--ensemble", folder.name)"
+            findings.append(
+                Finding(
+                    "backup-stopped", .warning, text, remedy: report.problem == nil ? start : log))
+        } else if report.lag ?? report.time - report.begun > BackupStatus.behindMax {
+            findings.append(Finding("backup-behind", .warning, text, remedy: log))
+        }
+        guard let reason = report.trial?.problem else { return findings }
+        let apply = Remedy(.apply, [folder.specFile.map(ShellWord.quoted) ?? "SPEC"])
+        return findings + [
+            failedTrial(
+                reason, remedy: "write a new folder for the backup into the spec, then: \(apply)")
+        ]
+    }
+
+    private static func failedTrial(_ reason: String, remedy: Message) -> Finding {
+        Finding(
+            "backup-trial-failed", .error, "the trial restore of the backup has failed: \(reason)",
+            remedy: remedy)
     }
 
     /// The words by which `aviary backup` finds the ensemble.

@@ -15,10 +15,12 @@ extension Doctor {
         -> [Finding]
     {
         var facts = try DoctorVisit(ensemble).facts()
-        facts.findBackups(of: ensemble.folder, in: home)
+        let backup = ensemble.folder.backupReport.map { examine($0, in: ensemble.folder) }
+        if backup == nil { facts.findBackups(of: ensemble.folder, in: home) }
         facts.readCertificates(of: ensemble)
         return automaticTLS(of: ensemble) + shadowedPorts(of: ensemble) + examine(facts)
             + supervision(of: ensemble)
+            + (backup ?? [])
     }
 
     /// Examines servers that another tool starts.
@@ -97,13 +99,17 @@ extension DoctorFacts {
         guard !running.isEmpty else {
             // Without its folder, the user has given a backup up.
             backup =
-                known.last.map { last in
+                known.last { !$0.status.isSingle }.map { last in
                     .stopped(folder: last.path, options: BackupOptions.read(in: last.path))
-                } ?? .missing
+                } ?? (known.isEmpty ? .missing : nil)
             return
         }
         let lacks = running.compactMap { each in
             each.status.lack(at: now).map { (each.path, $0) }
+        }
+        if let reason = running.compactMap(\.status.trial?.problem).last {
+            backup = .unrestorable(reason: reason)
+            return
         }
         // One good backup is enough.
         guard lacks.count == running.count, let (path, reason) = lacks.last else { return }

@@ -86,7 +86,7 @@ extension Doctor {
                     remedy: facts.servers.contains { $0.mode == nil }
                         ? bringBack
                         : byHand(
-                            "choose the right tree: see \"A tree that differs\" in OPERATING.md"))
+                            "choose the right tree: see \"A tree that differs\" in EMERGENCY.md"))
             ]
         }
         let odd = facts.treeGroups.dropFirst().flatMap { $0 }.sorted()

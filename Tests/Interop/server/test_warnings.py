@@ -287,13 +287,17 @@ def test_an_expired_ca_is_an_error_only_if_the_servers_need_it(aviary: Aviary, t
 
 
 @pytest.mark.skipif(not shutil.which("promtool"), reason="needs promtool")
-def test_the_alerts_about_trees_and_certificates_fire(tmp_path: pathlib.Path) -> None:
+def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.Path) -> None:
     def case(series: str, values: str, alerts: list[str]) -> dict[str, Any]:
         fired = 'count by (alertname) (ALERTS{alertstate="firing", alertname!="ServerWithoutQuorum"})'
         return {"interval": "1m", "input_series": [{"series": series, "values": values}], "promql_expr_test": [
             {"expr": fired, "eval_time": "8m", "exp_samples": [{"labels": f'{{alertname="{each}"}}', "value": 1} for each in alerts]}]}
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(places.ROOT / "compose" / "monitoring" / "alerts.yml")], "tests": [
         case('early_warnings{job="zookeeper", key="tree"}', "1x10", ["TreeDiffers"]),
+        case('backup_lag_seconds{job="zookeeper"}', "0+60x10", ["BackupBehind"]),
+        case('backup_lag_seconds{job="zookeeper"}', "3x10", []),
+        case('backup_trial_ok{job="zookeeper"}', "0x10", ["BackupTrialFailed"]),
+        case('backup_trial_age_seconds{job="zookeeper"}', "172800+60x10", ["BackupTrialOverdue"]),
         case('digest_mismatches_count{job="zookeeper"}', "0+1x10", ["TreeDiffers"]),
         case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["CertificateExpires"]),
         case('early_warnings{job="zookeeper", key="counters"}', "1x10", ["TroubleAhead"]),

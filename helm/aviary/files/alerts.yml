@@ -37,6 +37,16 @@ groups:
         expr: early_warnings{job="zookeeper", key="certificates"} > 0
         for: 5m
         annotations: {summary: "a certificate of {{ $labels.instance }} expires within 30 days, or has expired: see its log"}
+      - alert: BackupBehind
+        expr: min(backup_lag_seconds{job="zookeeper"}) > 60
+        for: 5m
+        annotations: {summary: "the backup is {{ $value }} s behind: type aviary doctor"}
+      - alert: BackupTrialFailed
+        expr: min(backup_trial_ok{job="zookeeper"}) == 0
+        annotations: {summary: "the trial restore of the backup has failed: type aviary doctor"}
+      - alert: BackupTrialOverdue
+        expr: min(backup_trial_age_seconds{job="zookeeper"}) > 2 * 86400
+        annotations: {summary: "the backup has had no trial restore for two days"}
       - alert: ConnectionsRefused
         expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} refuses connections: see maxClientCnxns"}

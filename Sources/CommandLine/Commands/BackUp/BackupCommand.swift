@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import Ensembles
 import Formats
 import GuardedCommands
 import Messages
@@ -35,6 +36,31 @@ struct BackupCommand: AsyncParsableCommand {
     )
     var command: String?
 
+    @Option(
+        name: .long,
+        help:
+            "End the stream after this time, and start the command again with a whole new one: 10m.",
+        transform: { try KeepTime($0) })
+    var rotate: KeepTime?
+
+    @Option(
+        name: .long, help: "The time between two trial restores: 1h. Default: none are made.",
+        transform: { try KeepTime($0) })
+    var trial: KeepTime?
+
+    @Flag(name: .long, help: "Copy the present data, check it by a trial restore, and end.")
+    var once = false
+
+    @Option(
+        name: .long, parsing: .unconditional,
+        help: "With --once: how long to wait for a leader: 2m, or seconds. Default: 60.",
+        transform: TimeSpan.seconds)
+    var timeout: Double?
+
+    /// The supervisor runs the backup of the spec with this flag.
+    @Flag(name: .long, help: .private)
+    var ofSpec = false
+
     @Flag(name: .long, help: "Show how far the backup in DIR is. Exit code 1 if it is behind.")
     var status = false
 
@@ -42,7 +68,12 @@ struct BackupCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
-        guard directory != nil || command != nil && !status else {
+        if once, status || (keep ?? rotate ?? trial) != nil {
+            throw ValidationError("--once takes none of --keep, --rotate, --trial and --status")
+        }
+        if timeout != nil, !once { throw ValidationError("--timeout needs --once") }
+        if rotate != nil, command == nil { throw ValidationError("--rotate needs --command") }
+        guard ofSpec || directory != nil || command != nil && !status else {
             throw ValidationError(
                 "name the folder of the backup: " + Remedy(.backup, ["DIR"]).command())
         }
@@ -62,7 +93,7 @@ struct BackupCommand: AsyncParsableCommand {
         let now = WallClock.milliseconds()
         output.show(status.json(at: now), status.text(at: now))
         guard status.runs(at: now), let behind = status.behind(at: now),
-            behind <= BackupStatus.behindMax
+            behind <= BackupStatus.behindMax, status.trial?.problem == nil
         else { throw ExitCode(ExitStatus.failed.rawValue) }
     }
 
@@ -76,12 +107,23 @@ struct BackupCommand: AsyncParsableCommand {
             stop.set()
         }
         defer { for signal in signals { signal.cancel() } }
+        if ofSpec {
+            return try await SpecBackup.run(
+                options.ensemble.find(), of: options.source, say: { Program.note($0) },
+                until: { await stop.wait($0) })
+        }
         var job = BackupJob(of: options.source)
+        (job.rotate, job.trial) = (rotate?.milliseconds, trial?.milliseconds)
+        (job.isSingle, job.timeout) = (once, timeout ?? job.timeout)
         (job.directory, job.command) = (directory, command)
         job.keep = keep.map { ($0.text, $0.milliseconds) }
         try await job.run(
             advise: { Program.note($0) }, say: { Program.note("aviary: " ++ $0) },
             until: { await stop.wait($0) })
+        guard once, output.json, let done = directory.flatMap(BackupStatus.init(of:)) else {
+            return
+        }
+        output.show(done.json(at: WallClock.milliseconds()), "")
     }
 
     /// Tells a second Ctrl-C from the first one.

@@ -21,7 +21,7 @@ struct RestoreCommand: AsyncParsableCommand {
     @Argument(
         help: """
             The folder of a backup, a server's data directory or a copy of it, a zoo.cfg, or a \
-            snapshot. Default: the ensemble's own files and backups.
+            snapshot. Default: the ensemble's backup; with --to, also the files of its servers.
             """,
         completion: .directory)
     var data: String?
@@ -52,7 +52,7 @@ struct RestoreCommand: AsyncParsableCommand {
     private var ensemble: EnsembleOptions { client.ensemble }
 
     func validate() throws {
-        if data == nil, to == nil || client.server != nil {
+        if data == nil, to == nil && path != nil || client.server != nil {
             throw ValidationError(
                 "name a backup or a data directory; or, for an ensemble of this machine, --to MOMENT"
             )

@@ -6,6 +6,7 @@ import Formats
 import Messages
 import Reconciler
 import Runtimes
+import Specs
 import SystemCalls
 
 /// The options of all commands that change a running ensemble.
@@ -104,6 +105,7 @@ struct ChangeOptions: ParsableArguments {
         try checkCertificates(of: source)
         let (clients, edits) = (source.clients, source.edits)
         source.noteLostAddresses()
+        if !source.backupChanges.isEmpty { Program.note(source.backupNote) }
         try await apply(
             { settings in
                 var settings = settings
@@ -163,6 +165,7 @@ struct ChangeOptions: ParsableArguments {
         _ report: ChangeReport, _ source: DesiredStateSource, clientsBefore: [String]
     ) -> String {
         guard report.stepCount > 0 else {
+            if !source.backupChanges.isEmpty { return "Done: no server was restarted." }
             return "\(source.name) already matches: nothing to change"
         }
         let clients = source.clients

@@ -35,11 +35,14 @@ struct DesiredStateSource {
     private(set) var isContinued = false
     /// The command that restores what the change costs; shown after the change.
     var wayBack: Message?
+    /// The edits of the key `backup`, which need no step.
+    private(set) var backupChanges: [SpecDifference] = []
 
     /// Creates the desired state of an ensemble of this machine.
     init(_ wanted: EnsembleSpec, in folder: EnsembleFolder, holding lock: HeldChangeLock? = nil) {
         self.init(.local(folder), wanted)
         self.lock = lock
+        backupChanges = BackupSpec.differences((try? folder.load())?.backup, wanted.backup)
         self.isContinued = ((try? folder.loadWanted()) ?? nil) != nil
     }
 
@@ -136,6 +139,9 @@ struct DesiredStateSource {
                 .external(authentication: authentication, roll: nil), to: wanted, settings)
         }
     }
+
+    /// The edits of the key `backup`, as a line.
+    var backupNote: String { "\(name): \(backupChanges.text)" }
 
     /// The name of the ensemble.
     var name: String {

@@ -64,7 +64,9 @@ struct PlanCommand: AsyncParsableCommand {
                 )
             }
             if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
-            if !plan.entries.isEmpty { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
+            if !plan.entries.isEmpty || !source.backupChanges.isEmpty {
+                throw ExitCode(ExitStatus.planHasChanges.rawValue)
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import Ensembles
 import Messages
 import Supervision
@@ -36,6 +37,7 @@ struct DownCommand: ParsableCommand {
                 found.folder.stopSupervisor()
                 if found.spec.runtime == .process { chosen = found.chosenDirectories }
                 let stopped = try found.stopShowingProgress(nil, interruption)
+                BackupKeeper(found.folder, binary: Program.path).stop()
                 found.dismantle()
                 if purge { left = try found.purge() }
                 return stopped

@@ -84,16 +84,20 @@ extension EnsembleFolder {
         return String(decoding: bytes ?? [], as: UTF8.self).split(separator: "\n").map(String.init)
     }
 
+    /// Records that the ensemble continues the one with this identity, and so may continue its backup.
+    package func noteFormerIdentity(_ identity: String) throws(StorageError) {
+        let former = formerIdentities
+        guard !former.contains(identity) else { return }
+        let text = (former + [identity]).map { $0 + "\n" }.joined()
+        try LauncherFile.write(text, to: formerIdentitiesPath)
+    }
+
     /// Gives the ensemble the prepared identity.
     ///
     /// Servers with the former one cannot join any more.
     package func adoptNextIdentity() throws(StorageError) {
         guard let next = nextIdentity else { return }
-        let former = formerIdentities
-        if let identity, !former.contains(identity) {
-            let text = (former + [identity]).map { $0 + "\n" }.joined()
-            try LauncherFile.write(text, to: formerIdentitiesPath)
-        }
+        if let identity { try noteFormerIdentity(identity) }
         try LauncherFile.write(next + "\n", to: identityPath)
         try POSIXFileSystem().remove(nextIdentityPath)
     }

@@ -1,6 +1,7 @@
 // The format of the spec that the launcher saves in the ensemble's folder: one fact per line, with
 // all ports.
 
+import Formats
 package import Specs
 
 /// Writes a spec as lines, and reads it back.
@@ -12,6 +13,7 @@ package enum EnsembleRecord {
         if let ssh = spec.ssh { lines += text(of: ssh) }
         if let supervise = spec.supervise { lines.append("supervise \(supervise)") }
         if let repair = spec.repair { lines.append("repair \(repair.json.text)") }
+        if let backup = spec.backup { lines.append("backup " + backup.json.text) }
         if let listen = spec.listen { lines.append("listen \(listen)") }
         if let base = spec.portBase { lines.append("ports \(base)") }
         if let tls = spec.tls { lines.append("tls " + tls.words.joined(separator: " ")) }
@@ -80,6 +82,8 @@ package enum EnsembleRecord {
         case "runtime": spec.runtime = RuntimeKind(rawValue: String(words[1])) ?? .process
         case "supervise": spec.supervise = words[1] == "true"
         case "repair": spec.repair = RepairSpec.parse(String(line.dropFirst("repair ".count)))
+        case "backup":
+            spec.backup = JSONValue(parsing: String(line.dropFirst(7))).map { BackupSpec($0) }
         case "image": spec.image = String(line.dropFirst("image ".count))
         case "listen": if words.count == 2 { spec.listen = String(words[1]) }
         case "ports": spec.portBase = Int(words[1])

@@ -26,6 +26,11 @@ extension ManagedEnsemble {
         chosen.connect()
         for server in chosen { try ServerProcess(server).signal(.probe) }
         for server in chosen where !restarting {
+            if ids == nil, folder.hasBegun {
+                // A new disk has no folder for the mark yet, and a restore needs stopped servers.
+                try? LauncherFile.makeDirectory(server.ensemblePath, in: server.fileSystem)
+                try? server.fileSystem.makeDirectory(server.path)
+            }
             try? LauncherFile.write("", to: server.stoppedPath, in: server.fileSystem)
             server.host.keepStopped(server)
         }
@@ -167,7 +172,7 @@ extension ServerFolder {
             }
             try FileTree.removeIfThere(directory + "/version-2", of: fileSystem)
             let own = ["myid", "initialize", DataIdentity.fileName] + ClientRecordFile.names
-            for name in own {
+            for name in own + [BackupReport.noteName] {
                 try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
             }
         }

@@ -102,6 +102,7 @@ package struct ManagedEnsemble {
         let now = MonotonicClock.seconds()
         var status = EnsembleStatus(
             name: folder.name, servers: ServerStatus.ask(servers), time: now)
+        status.backup = folder.backupReport
         // During a restore, a server can be without data for a moment.
         if status.leader == nil, folder.hasBegun, !folder.hasOpenRestore {
             status.withoutData = zip(servers, status.servers)
@@ -141,6 +142,7 @@ package struct ManagedEnsemble {
             sockets[server.id] = try reserve(place, mayMove: isNew && !server.arePortsChosen)
         }
         try folder.save(spec)
+        folder.forgetRemovedBackup()
         // Running servers do not know a new credential, so create one only if all servers start.
         if sockets.count == spec.servers.count {
             try folder.makeOperatorCredential()

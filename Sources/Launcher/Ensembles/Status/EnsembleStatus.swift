@@ -15,6 +15,8 @@ package struct EnsembleStatus: Sendable {
     package let servers: [ServerStatus]
     /// The monotonic time of the observation, in seconds.
     package let time: Double
+    /// The backup of the spec; nil if the spec has none.
+    package var backup: BackupReport?
     /// The ids of servers that have lost their data; only known while there is no leader.
     var withoutData: [Int] = []
 
@@ -183,7 +185,7 @@ package struct EnsembleStatus: Sendable {
         return .fields([
             "ensemble": .string(name), "ready": .bool(isReady), "missing": JSONValue(missing),
             "quorum": quorum.json, "servers": .list(rows),
-        ])
+        ]).setting("backup", backup?.json)
     }
 }
 

@@ -33,6 +33,7 @@ package struct StatusTable {
         let summary = status.summary.plainText
         let isShort = status.quorum.mayFail == nil
         lines += ["", isColoured && isShort ? "\u{1b}[31m\(summary)\u{1b}[0m" : summary]
+        if let backup = status.backup { lines.append(backup.text) }
         return lines.joined(separator: "\n")
     }
 

@@ -2,6 +2,7 @@ package import AviaryRecords
 package import DataHistory
 package import Ensembles
 internal import Messages
+internal import Specs
 internal import Storage
 internal import SystemCalls
 
@@ -64,6 +65,13 @@ package struct EnsembleRestore {
             try found.restore(keepingFormerAs: former) { directories, fileSystem in
                 try restoration.write(to: directories, in: fileSystem, at: now)
             }
+            // A new ensemble continues the backup that its spec names.
+            if source.isForeign(to: found.folder), let identity = source.ensemble,
+                let own = found.spec.backup?.folder.flatMap(Files.resolved),
+                own == Files.resolved(source.name)
+            {
+                try found.folder.noteFormerIdentity(identity)
+            }
             return former
         }
         for files in found.servers {
@@ -101,7 +109,7 @@ package struct EnsembleRestore {
         do {
             let source =
                 try data.map { try RestoreSource($0, to: moment, output) }
-                ?? RestoreSource(bestOf: findEnsemble(), to: moment ?? .time(.max), output)
+                ?? RestoreSource.known(to: findEnsemble(), moment, output)
             source.tell(about: moment, output)
             return source
         } catch let error as StorageError where error.code == .notFound {

@@ -51,8 +51,30 @@ struct RestoreSource {
         restoration = try Restoration(place, to: moment)
     }
 
+    /// Chooses the files if the user has named none; without a moment, only a backup counts.
+    static func known(to found: ManagedEnsemble, _ moment: Moment?, _ output: RecoveryOutput) throws
+        -> RestoreSource
+    {
+        if let path = found.spec.backup?.folder {
+            // On a new machine, the ensemble is empty, and the backup is that of the lost one.
+            let owner = BackupFolder.ensemble(of: path, in: POSIXFileSystem())
+            let isForeign = owner != nil && owner != found.folder.identity
+            if moment == nil || isForeign && !found.mayHaveZnodes(output) {
+                return try RestoreSource(path, to: moment, output)
+            }
+        }
+        guard moment != nil || !found.folder.backups.isEmpty else {
+            throw LauncherError(
+                .misused,
+                "no backup folder of \(found.folder.name) is known. Name a backup or a data directory; "
+                    + "or, for the files of its servers, --to MOMENT")
+        }
+        return try RestoreSource(bestOf: found, to: moment, output)
+    }
+
     /// Chooses, among the servers and backups of an ensemble, the files that come nearest to a moment.
-    init(bestOf found: ManagedEnsemble, to moment: Moment, _ output: RecoveryOutput) throws {
+    private init(bestOf found: ManagedEnsemble, to moment: Moment?, _ output: RecoveryOutput) throws
+    {
         var sources: [RestoreSource] = []
         var problems: [Message] = []
         func attempt(_ name: String, _ read: () throws -> RestoreSource) {
@@ -63,7 +85,7 @@ struct RestoreSource {
                 problems.append("\n  \(name): \(LauncherError(describing: error))")
             }
         }
-        for files in found.servers where files.host.problem == nil {
+        for files in found.servers where moment != nil && files.host.problem == nil {
             let name = "server \(files.server.id)"
             attempt(name) {
                 let place = try files.dataPlace(output)

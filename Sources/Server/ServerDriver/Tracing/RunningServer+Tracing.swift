@@ -33,6 +33,21 @@ extension RunningServer {
                 loop.execute { bound.value.tell { $0.measured(spaces, $1) } }
             }
         }
+        watchBackup(host)
+    }
+
+    /// Reads the note of the backup every two seconds, on the same thread.
+    private func watchBackup(_ host: ReplicaHost) {
+        let path = files.configuration.dataDirectory + "/" + BackupNote.fileName
+        let bound = NIOLoopBound(host, eventLoop: host.loop)
+        let (loop, pool) = (host.loop, snapshotPool)
+        loop.scheduleRepeatedTask(initialDelay: .zero, delay: .seconds(2)) { _ in
+            pool.submit { _ in
+                let bytes = try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 4096)
+                let note = BackupNote(String(decoding: bytes ?? [], as: UTF8.self))
+                loop.execute { bound.value.replica.examined(backup: note) }
+            }
+        }
     }
 }
 

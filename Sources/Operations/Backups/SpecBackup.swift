@@ -1,0 +1,127 @@
+internal import AviaryJute
+internal import DataHistory
+internal import Dispatch
+package import Ensembles
+internal import Formats
+package import Messages
+internal import ServerHosts
+internal import Specs
+internal import Storage
+internal import SystemCalls
+
+/// The process that runs the backup of a spec, and reports on it to the launcher and to the servers.
+package final class SpecBackup {
+    private let folder: EnsembleFolder
+    private var report: BackupReport
+    private var nextReport = 0.0
+    /// The writing of each server's note; a host that is away must not delay the others.
+    private var writers: [Int: (queue: DispatchQueue, group: DispatchGroup)] = [:]
+
+    private init(_ folder: EnsembleFolder, _ report: BackupReport) {
+        (self.folder, self.report) = (folder, report)
+    }
+
+    /// Runs until the key changes, or until `isOver`, which waits for some time, returns true.
+    ///
+    /// It returns at once if another process runs this backup, or if the ensemble is stopped.
+    package static func run(
+        _ ensemble: ManagedEnsemble, of source: BackupSource,
+        say: @escaping @Sendable (Message) -> Void, until isOver: (Duration) async -> Bool
+    ) async throws {
+        let folder = ensemble.folder
+        // `down` stops the servers and then the owner of the lock. So in this order, no backup is left.
+        guard try lock(folder), !ensemble.isStopped, let spec = try folder.load()?.backup,
+            let report = folder.backupReport
+        else { return }
+        let own = SpecBackup(folder, report)
+        var job = BackupJob(of: source)
+        (job.directory, job.command) = (spec.folder, spec.command)
+        job.keep = BackupSpec.milliseconds(spec.keep).map { (spec.keep ?? "", $0) }
+        job.rotate = BackupSpec.milliseconds(spec.rotate)
+        job.trial = BackupSpec.milliseconds(spec.trial ?? "1h")
+        job.report = own.take
+        defer { own.finish() }
+        do {
+            if let path = spec.folder, folder.identity != nil { try requireKnownOwner(of: path) }
+            try await job.run(
+                advise: { _ in },
+                say: { say("\(HistoryText.time(WallClock.milliseconds())) \($0)") },
+                until: { time in
+                    if folder.isGone { return true }
+                    if let now = try? folder.load(), now.backup != spec { return true }
+                    return await isOver(time)
+                })
+            own.report.problem = nil
+        } catch {
+            own.report.problem = LauncherError(describing: error).message.plainText
+            throw error
+        }
+    }
+
+    /// Refuses a backup that may be that of a lost ensemble: a new, empty one would become its end.
+    private static func requireKnownOwner(of path: String) throws {
+        guard BackupFolder.ensemble(of: path, in: POSIXFileSystem()) == nil,
+            try BackupFolder(path, in: POSIXFileSystem()).newest != nil
+        else { return }
+        throw LauncherError(
+            .misused, "\(path) has a backup that does not name its ensemble. Choose another folder")
+    }
+
+    /// Takes the lock until the process ends; returns false if another backup has it.
+    private static func lock(_ folder: EnsembleFolder) throws -> Bool {
+        let lock = try Descriptor.open(folder.backupLockPath, [.readWrite, .create], mode: 0o600)
+        // A process that only checks the lock holds it for a moment.
+        for _ in 0..<15 {
+            if Descriptor.tryLock(lock) {
+                Descriptor.overwrite(lock, with: "\(OwnProcess.id)\n")
+                return true
+            }
+            MonotonicClock.sleep(milliseconds: 20)
+        }
+        Descriptor.close(lock)
+        return false
+    }
+
+    private func take(_ status: BackupStatus, delivered: Int64?) {
+        report.complete = delivered ?? report.complete
+        report.problem = status.problem ?? status.command
+        report.trial = status.trial ?? report.trial
+        guard MonotonicClock.seconds() >= nextReport else { return }
+        nextReport = MonotonicClock.seconds() + 1
+        publish()
+    }
+
+    private func finish() {
+        publish()
+        let end = DispatchTime.now() + .seconds(5)
+        for writer in writers.values { _ = writer.group.wait(timeout: end) }
+        folder.forgetRemovedBackup()
+    }
+
+    private func publish() {
+        guard let spec = try? folder.load(), spec.backup != nil else { return }
+        SpecBackup.write(report.stored.text + "\n", to: folder.backupReportPath, POSIXFileSystem())
+        for server in ServerFolder.all(of: spec, in: folder.path) {
+            let id = server.server.id
+            let writer = writers[id] ?? (DispatchQueue(label: "note"), DispatchGroup())
+            writers[id] = writer
+            guard writer.group.wait(timeout: .now()) == .success else { continue }
+            let path = server.dataDirectory + "/" + BackupReport.noteName
+            writer.queue.async(group: writer.group) {
+                [note = report.note, files = server.fileSystem] in
+                SpecBackup.write(note, to: path, files)
+            }
+        }
+    }
+
+    /// Replaces a file without a sync, which would delay the log of a server.
+    private static func write(_ text: String, to path: String, _ fileSystem: any FileSystem) {
+        let bytes = Array(text.utf8)
+        do throws(StorageError) {
+            try fileSystem.open(path + ".tmp", .replace).write(bytes.rawSpan, at: 0)
+            try fileSystem.rename(path + ".tmp", to: path)
+        } catch {
+            // The former file stays, so its readers see a lag that grows.
+        }
+    }
+}
