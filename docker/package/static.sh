@@ -22,7 +22,7 @@ case $system in
     "glibc 2.3"[4-7]) ;;
     *)
         echo "static.sh: 'make package' works on Debian 12, and other systems with glibc 2.34 to 2.37. This one has $system." >&2
-        echo "For a container, Documentation/OPERATING.md has the commands: see 'Installing'." >&2
+        echo "For a container, Documentation/Internals/PACKAGES.md has the commands." >&2
         exit 1
         ;;
 esac

@@ -3,7 +3,7 @@
 set -eu
 [ "$(uname)" = Linux ] || exit 0
 if ! command -v dpkg-query >/dev/null; then
-    echo "tools.sh: on Linux, 'make release' works on Debian 12. See 'Installing' in Documentation/OPERATING.md." >&2
+    echo "tools.sh: on Linux, 'make release' works on Debian 12. See Documentation/Internals/PACKAGES.md." >&2
     exit 1
 fi
 missing=

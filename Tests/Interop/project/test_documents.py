@@ -26,6 +26,11 @@ pytestmark = [pytest.mark.ours, pytest.mark.budget(120)]
 PAGES = [places.ROOT / "README.md", *sorted((places.ROOT / "Documentation").glob("*.md"))]
 START = """set -eE -o pipefail; trap 'echo "line $LINENO: exit status $?" >&2' ERR; """
 END = "END_OF_FILE_IN_PAGE"
+DETAILS = places.ROOT / "Documentation/Internals/BACKUPS.md"
+# What has happened before a reader opens a page, and what must hold afterwards. Each is one line.
+BEFORE = {"EMERGENCY": 'echo "{servers: 3, backup: $HOME/backup}" >orders.yaml; aviary up --detach; aviary cli create /orders 42; '
+                       "aviary backup ~/backup --once; aviary down --purge; "}
+AFTER = {"EMERGENCY": 'test "$(aviary cli get /orders)" = 42'}
 
 
 def script_of(page):
@@ -50,7 +55,7 @@ def script_of(page):
             script.append("")
         else:
             script.append(line if kind in ("sh", "file") else "")
-    return START + "\n".join(script) + "\n", expected
+    return START + BEFORE.get(page.stem, "") + "\n".join([*script, AFTER.get(page.stem, "")]) + "\n", expected
 
 
 def is_like(text, lines):
@@ -79,7 +84,7 @@ def reader(tmp_path):
         aviary("down", "--purge", "--ensemble", each["ensemble"])
 
 
-@pytest.mark.parametrize("page", [page for page in PAGES if "\n```sh\n" in page.read_text()], ids=lambda page: page.stem)
+@pytest.mark.parametrize("page", [page for page in [*PAGES, DETAILS] if "\n```sh\n" in page.read_text()], ids=lambda page: page.stem)
 def test_commands_do_what_the_page_says(page, reader, tmp_path):
     with socket.socket() as probe:
         if probe.connect_ex(("127.0.0.1", 2181)) == 0:
