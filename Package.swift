@@ -139,21 +139,22 @@ let package = Package(
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
                 "Formats", "NIOCore", "NIOPosix", "NIOSSL", "Storage", "SystemCalls",
             ]),
-        // Runs a server: sockets, threads and files
-        module(
-            "Server/ServerDriver",
-            [
-                "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "CChecksum",
-                "Certificates", "Configuration", "ConsolePage", "Crypto", "Formats", "Messages",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
-                "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
-            ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(
             "Server/DataHistory",
             [
                 "AviaryJute", "AviaryRecords", "Configuration", "Formats", "Messages", "ServerCore",
                 "Storage", "SystemCalls", "Tree",
+            ]),
+        // Runs a server: sockets, threads and files
+        module(
+            "Server/ServerDriver",
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "CChecksum",
+                "Certificates", "Configuration", "ConsolePage", "Crypto", "DataHistory", "Formats",
+                "Messages",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
+                "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
             ]),
         // What is left of an ensemble that has lost a majority of its disks
         module(

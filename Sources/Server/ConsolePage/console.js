@@ -36,7 +36,9 @@ function showHead(state) {
   const server = state.asked === 0 ? '' : `Server ${state.asked}, `;
   say(byID('heard'), isBad && shownView !== 'ensemble' ? verdict : `${server}${moment(state.time)}`);
   set(byID('heard'), { class: isBad && shownView !== 'ensemble' ? 'bad' : null });
-  set(document.querySelector('[data-view=ensemble]') ?? document.body, { 'data-bad': isBad });
+  set(document.querySelector('[data-view=ensemble]') ?? document.body, { 'data-health': isBad && ensembleHealth(state) });
+  set(document.querySelector('[data-view=doctor]') ?? document.body, { 'data-health': errors.length > 0 ? 'bad' : state.findings.length > 0 && 'warn' });
+  note('tree-stale', ...(state.servers.some((each) => each.id === state.asked && look(each) === 'lost') ? ['This server has no leader, so its tree may be out of date.'] : []));
   showAccount(state);
 }
 
@@ -46,6 +48,7 @@ function showHead(state) {
  */
 function showAlarm(error) {
   document.body.classList.toggle('stale', error !== null);
+  title(shownSubject);
   const place = byID('alarm'), parts = error === null ? [] : alarm(error);
   const wanted = parts.map((part) => (typeof part === 'string' ? part : part.textContent)).join('');
   // A screen reader reads each new text.

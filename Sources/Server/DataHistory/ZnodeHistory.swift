@@ -143,7 +143,7 @@ extension ZnodeHistory.Event {
     }
 
     /// The data that the change has written; nil if it has written none.
-    private var data: [UInt8]? {
+    var data: [UInt8]? {
         switch change {
         case .created(let create): create.data
         case .setData(let data, _): data

@@ -1,6 +1,7 @@
 """Ensembles for the console's page that need no servers: healthy ones, broken ones, and what hostile users store."""
 import base64
 import json
+import math
 
 START = 1766500000000
 CLIENTS = ["10.0.0.7", "10.0.0.12", "10.0.1.40", "10.0.1.41", "10.0.2.3"]
@@ -15,7 +16,8 @@ def server(number, role, **more):
     found = {"id": number, "isVoter": role != "observer", "host": f"zk{number}.example", "clientPort": 2181, "state": role, "product": "Aviary",
              "version": "3.9.5-aviary-0.1, built on 2026-11-21 00:00 UTC", "zxid": "0x10000002a", "lag": 0, "isLate": False, "connections": 310 + 7 * number, "outstanding": 0, "received": 0, "sent": 0,
              "latencyAverage": 0.1, "latencyMax": 12, "latencySum": 0, "latencyCount": 0, "znodes": 12034, "watches": 512, "dataSize": 8123400,
-             "uptime": 8_640_000 * number, "syncAverage": 1.4, "console": f"http://zk{number}.example:8080/console"}
+             "uptime": 8_640_000 * number, "syncAverage": 1.4, "memory": (40 + number) << 20, "diskFree": (30 + number) << 30,
+             "console": f"http://zk{number}.example:8080/console"}
     return found | more
 
 
@@ -40,6 +42,15 @@ def events(leader):
     return [{"time": START - 7_200_000, "server": number, "text": "started"} for number in (1, 2, 3, 3)] + [
         {"time": START - 7_199_000, "server": leader, "text": "became the leader"},
         {"time": START - 900_000, "server": 3, "text": "a client with 10,000 watches has connected"}]
+
+
+def past(number):
+    """The last hour of a server. Server 3 led, and ended 20 minutes ago; 40 seconds later server 2 led, and 5 minutes later server 3 was back."""
+    changes = [(900, None), (899, 2)] if number == 3 else [(7200, None), (7199, 3), (1200, None), (1160, 2)]
+    samples = [{"age": 1000 * age, "load": 0 if 1160 < age <= 1200 else 900 + 300 * math.sin(age / 200 + number), "latency": 0.5 + number / 10,
+                "clients": 310 + 7 * number, "sync": 1.4, "memory": (40 + number) << 20, "absent": [3] if number == 2 and 900 < age <= 1160 else []}
+               for age in range(900 if number == 3 else 3595, 0, -5)]
+    return {"id": number, "samples": samples, "leaders": [{"age": 1000 * age, "leader": leader} for age, leader in changes]}
 
 
 def healthy():

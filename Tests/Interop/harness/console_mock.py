@@ -103,6 +103,15 @@ class ConsoleMock:
                 server["latencySum"] += round(2 * rate * (0.4 + 0.2 * math.sin(self.steps / 9 + place) + rate / 2500))
         return 200, self.state | {"time": console_data.START + 2000 * self.steps}
 
+    def get_past(self, _):
+        ours = [each["id"] for each in self.state["servers"] if each["product"] == "Aviary"]
+        return 200, {"time": console_data.START, "servers": [console_data.past(number) for number in ours]}
+
+    def get_history(self, _):
+        return 200, {"hasGaps": False, "changes": [
+            {"time": console_data.START, "zxid": "0x100000101", "text": text, "data": console_data.encoded(text.encode()),
+             "dataLength": len(text.encode()), "session": "0x100012ab3c00001", "client": text} for text in console_data.HOSTILE]}
+
     def get_znode(self, question):
         path = question["path"]
         if path in self.unreadable:

@@ -12,7 +12,7 @@ import urllib.parse
 
 import pytest
 from kazoo.exceptions import NoAuthError
-from kazoo.security import make_digest_acl
+from kazoo.security import READ_ACL_UNSAFE, make_digest_acl
 
 from harness import admin, places
 from harness.waiting import eventually
@@ -310,3 +310,65 @@ def test_the_launcher_opens_the_console_without_showing_the_password(aviary, tmp
     assert {each: each.stat().st_mtime_ns for each in before} == before and not list(folder.rglob(".aviary-doctor"))
     assert aviary("down")[0] == 0
     assert aviary("console", "--print")[0] == 69
+
+
+def test_a_history_has_only_what_the_present_acl_has_allowed(console, kazoo):
+    server = console()
+    client = kazoo(server.address, auth_data=[("digest", "owner:x")])
+    closed = [make_digest_acl("owner", "x", all=True)]
+
+    def changes(headers=None):
+        return [(each["change"], base64.b64decode(each["data"] or "")) for each in ask(server, "history", headers, path="/a")["changes"]]
+    client.create("/a", b"hush", acl=closed)
+    assert changes(OWNER) == [("created", b"")] and changes(ROOT) == [("created", b"hush")]
+    ask(server, "history", status=403, path="/a")
+    client.set("/a", b"")
+    client.set_acls("/a", closed + READ_ACL_UNSAFE)
+    client.set("/a", b"open")
+    assert changes() == [("data", b""), ("acl", b"")]
+    for secret in (closed[0].id.id, f"{client.client_id[0]:x}", "127.0.0.1"):
+        assert secret not in str(ask(server, "history", path="/a"))
+        eventually(lambda: secret in str(ask(server, "history", ROOT, path="/a")), what=secret)
+    client.delete("/a")
+    ask(server, "history", OWNER, 404, path="/a")
+    assert [kind for kind, _ in changes(ROOT)] == ["deleted", "data", "acl", "data", "created"]
+    client.create("/a", b"new")
+    assert changes() == [("created", b"")]
+    for number in range(60):
+        client.set("/a", bytes([number]) * 1000)
+    assert changes(ROOT) == [("data", bytes([number]) * 256) for number in range(59, 9, -1)]
+    ask(server, "history", status=400, path="a")
+    os.truncate(next(server.data.glob("version-2/log.*")), 513 << 20)
+    assert "512 MiB" in ask(server, "history", status=503, path="/a")["error"]
+
+
+def test_a_finding_links_only_to_znodes_that_the_caller_may_know(console, kazoo):
+    server = console()
+    client = kazoo(server.address, auth_data=[("digest", "owner:x")])
+    client.create("/closed", acl=[make_digest_acl("owner", "x", all=True)])
+    for path in ("/big", "/closed/hush"):
+        client.create(path, bytes(1_000_000))
+        client.get(path)
+
+    def linked(headers=None):
+        return [path for each in ask(server, "state", headers)["findings"] for path in each.get("znodes", [])]
+    eventually(lambda: linked(OWNER) == ["/big", "/closed/hush"])
+    assert linked() == ["/big"]
+
+
+def test_servers_record_their_past_without_a_page(make_ensemble):
+    ensemble = made(make_ensemble, *["aviary"] * 3)
+    old = ensemble.leader()
+    old.kill()
+    new = eventually(ensemble.leader)
+    asked = next(each for each in ensemble if each not in (old, new))
+
+    def of_leader():
+        past = next(each for each in ask(asked, "past")["servers"] if each["id"] == new.identity)
+        return past["samples"][-1]["absent"] == [old.identity] and past
+    past = eventually(of_leader, 30, "a sample of the new leader")
+    leaders = [each["leader"] for each in past["leaders"]]
+    assert old.identity in leaders and leaders[-2:] == [None, new.identity] and past["samples"][-1]["memory"] > 1 << 20
+    eventually(lambda: ask(asked, "state")["servers"][new.identity - 1]["diskFree"] > 0, 30, "the free disk space")
+    for seconds in ("-1", "3601", "x"):
+        ask(asked, "past", status=400, seconds=seconds)

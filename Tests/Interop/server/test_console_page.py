@@ -121,13 +121,57 @@ def test_the_first_view_says_how_the_ensemble_is(page, mock, ensemble, title, ri
 
 def test_the_graphs_show_rates_and_have_a_table(page):
     page.shows("/s", "#servers tbody")
+    page.shows("1 h ago", "#graphs")
     for graph in page.all("#graphs svg[role=img]"):
-        assert "in the last five minutes, at most" in graph.get_attribute("aria-label")
+        assert "in the last 1 h, at most" in graph.get_attribute("aria-label")
     # The page draws the lines anew every two seconds, so one look must find and read them.
-    lines = page.window.execute_script("return Array.from(document.querySelectorAll('#graphs .trace.leader'), (line) => line.getAttribute('d'))")
+    lines = page.window.execute_script("return Array.from(document.querySelectorAll('#graphs .trace'), (line) => line.getAttribute('d'))")
     assert lines and all(line.startswith("M") for line in lines)
     page.one("#figures summary").click()
-    eventually(lambda: re.search(r"\d,\d{3} \d", page.text("#figures tbody")))
+    eventually(lambda: re.search(r"\d,\d{3}/s \d", page.text("#figures tbody")))
+
+
+def test_a_new_page_shows_the_outage_before_it(page):
+    for words in ("No leader for 40 s", "Server 2 elected", "Server 3 away for 4 min 20 s"):
+        page.shows(words, "#incidents")
+    assert len(page.all("#incidents li")) == 3 and len(page.all("#graphs .outage")) == 6
+    page.shows("for 40 s", "#last-outage")
+    eventually(lambda: re.search(r"Server 1: [\d,]+/s", page.text("#graphs")))
+    page.click("5 min")
+    eventually(lambda: not page.all("#incidents li, #graphs .outage"))
+
+
+def test_the_overview_judges_the_backup_and_the_certificates(page, mock):
+    for words in ("Znodes\n12,034", "Data\n7.7 MiB", "43 MiB\nmost: server 3", "31 GiB\nleast: server 1", "1.4 ms", "Backup\nnone known"):
+        page.shows(words, "#overview")
+    for told, words, health in [({"backupLagSeconds": 1}, "1 s behind\nno trial restore yet", "good"),
+                                ({"backupLagSeconds": 600, "backupTrialOk": 1, "backupTrialAgeSeconds": 7200}, "passed 2 h ago", "warn"),
+                                ({"backupTrialOk": 0, "certificateSecondsLeft": 9 * 86400}, "trial failed", "bad")]:
+        mock.state["servers"][1] |= told
+        page.shows(words, "#overview")
+        assert page.one("#overview li:last-child b").get_attribute("data-health") == health
+    assert page.text("#overview [data-health=warn]") == "9 days left"
+
+
+def test_health_has_a_colour_and_a_sign(page, mock):
+    mock.state = console_data.lost_server()
+    eventually(lambda: page.window.title.startswith("Server 3 does not answer"))
+    looks = page.window.execute_script("return Array.from(document.querySelectorAll('#servers .state'), "
+                                       "(each) => [getComputedStyle(each, '::before').content, getComputedStyle(each).color])")
+    assert "".join(sign.strip('"') for sign, _ in looks) == "✓▲✕✓✓" and len({colour for _, colour in looks}) == 3
+
+
+def test_equal_findings_lead_to_their_znode_and_its_history(page, mock):
+    mock.state["findings"] = [{"code": "a", "severity": "warning", "server": number, "text": f"server {number} is slow", "remedy": "aviary top",
+                               "znodes": ["/app/config"]} for number in (1, 2, 3)]
+    page.shows("Warning – servers 1, 2 and 3", "#urgent")
+    assert len(page.all("#urgent li")) == len(page.all("#urgent .command")) == 1
+    page.click("/app/config")
+    page.shows("world:anyone:r", "#znode")
+    assert not any("/history" in path for _, path, _ in mock.requests)
+    page.one("#znode summary").click()
+    page.shows("aviary history /app/config", "#znode")
+    assert page.text(".changes li").count(console_data.HOSTILE[0]) == 3 and not page.all("main img, main script")
 
 
 def test_the_heaviest_user_is_named(page):
@@ -422,8 +466,13 @@ def test_real_servers_tell_the_page_who_fails(ensemble, aviary):
     assert aviary("kill", "3")[0] == 0
     page.shows("Server 3 does not answer", "h1")
     page.shows("No further server may fail", "#verdict-detail")
-    assert aviary("start", "3")[0] == 0
+    page.shows("Server 3 away", "#incidents")
+    assert aviary("kill", "2")[0] == 0
+    page.shows("No leader until now", "#incidents")
+    assert aviary("start", "2", "3")[0] == 0
+    page.window.refresh()
     page.shows("All servers are up to date", "h1")
+    page.shows("no leader for", "#last-outage")
 
 
 def test_real_servers_show_data_only_to_those_who_may_read_it(ensemble, kazoo):

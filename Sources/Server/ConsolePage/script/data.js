@@ -5,8 +5,10 @@
  *   version: string | null, zxid: string | null, lag: number | null, isLate: boolean | null, connections: number | null, outstanding: number | null,
  *   received: number | null, sent: number | null, latencyAverage: number | null, latencyMax: number | null,
  *   latencySum?: number | null, latencyCount?: number | null, znodes: number | null, watches: number | null,
- *   dataSize: number | null, uptime: number | null, syncAverage: number | null, console: string | null }} Server
- * @typedef {{ code: string, severity: string, server: number | null, text: string, remedy: string | null }} Finding
+ *   dataSize: number | null, uptime: number | null, syncAverage: number | null, console: string | null, memory?: number | null,
+ *   diskFree?: number | null, certificateSecondsLeft?: number | null, backupLagSeconds?: number | null, backupTrialOk?: number | null,
+ *   backupTrialAgeSeconds?: number | null }} Server
+ * @typedef {{ code: string, severity: string, server: number | null, text: string, remedy: string | null, znodes?: string[] }} Finding
  * @typedef {{ time: number, server: number | null, text: string }} Happening
  * @typedef {{ ensemble: string | null, asked: number, time: number, user: string | null, isAdministrator: boolean,
  *   mayChange: boolean, leader: number | null, mayFail: number | null, voters: number, answering: number, servers: Server[],

@@ -9,16 +9,36 @@ function severityOf(finding) {
 }
 
 /**
- * @param {HTMLElement} parent
+ * Returns the findings in groups that differ only in their server.
  * @param {Finding[]} findings
  */
+function merged(findings) {
+  /** @type {Map<string, Finding[]>} */
+  const equal = new Map();
+  for (const finding of findings) {
+    const key = JSON.stringify([finding.code, finding.severity, sharedText(finding)]);
+    equal.set(key, [...equal.get(key) ?? [], finding]);
+  }
+  return [...equal.values()];
+}
+
+/** @param {Finding} finding */
+function sharedText(finding) {
+  return finding.text.replace(new RegExp(`\\bserver ${finding.server}\\b`), 'the server');
+}
+
+/**
+ * @param {HTMLElement} parent
+ * @param {Finding[][]} findings
+ */
 function showFindings(parent, findings) {
-  const keyOf = (/** @type {Finding} */ finding) => JSON.stringify(finding);
-  match(parent, findings, keyOf, (finding) => {
-    const where = finding.server === null || finding.server === 0 ? '' : ` – server ${finding.server}`;
-    const severity = make('b', {}, { error: 'Error', warning: 'Warning', note: 'Note' }[severityOf(finding)] ?? '', where);
-    const text = make('p', {}, named(finding.text));
-    return make('li', { class: severityOf(finding) }, severity, text, ...(finding.remedy === null ? [] : [command(finding.remedy)]));
+  match(parent, findings, (equal) => JSON.stringify(equal), (equal) => {
+    const [first] = equal, severity = severityOf(first);
+    const ids = [...new Set(equal.flatMap(({ server }) => server || []))], where = ids.length === 0 ? '' : ` – server${ids.length === 1 ? '' : 's'} ${listed(ids)}`;
+    const heading = make('b', { 'data-health': { error: 'bad', warning: 'warn' }[severity] }, { error: 'Error', warning: 'Warning' }[severity] ?? 'Note', where);
+    const links = [...new Set(equal.flatMap(({ znodes }) => znodes ?? []))].flatMap((path) => [' ', znodeLink(path)]);
+    const remedies = [...new Set(equal.flatMap(({ remedy }) => remedy ?? []))].flatMap((remedy) => [command(remedy), ' ']);
+    return make('li', { class: severity }, heading, ...links, make('p', {}, named(ids.length > 1 ? sharedText(first) : first.text)), ...remedies);
   });
 }
 
@@ -49,14 +69,14 @@ views.doctor = {
   },
   heard(state) {
     const found = ['error', 'warning', 'note'].flatMap((each) => {
-      const number = state.findings.filter((finding) => severityOf(finding) === each).length;
+      const number = merged(state.findings).filter(([finding]) => severityOf(finding) === each).length;
       return number > 0 ? [counted(number, each)] : [];
     });
     say(byID('diagnosis'), found.length > 0 ? listed(found) : state.findingsOf === 'doctor' ? 'Nothing is wrong' : 'The servers report nothing wrong');
     say(byID('diagnosis-age'), state.findingsTime === null ? '' : `Examined ${duration(state.time - state.findingsTime)} ago`);
     if (state.findingsOf === 'doctor') note('doctor-note');
     else note('doctor-note', 'This is what the servers themselves tell. On the machine of the ensemble, the doctor also checks files, disks and settings: ', command('aviary doctor'));
-    showFindings(byID('findings'), state.findings);
+    showFindings(byID('findings'), merged(state.findings));
     const events = sortedEvents(state).slice(0, EVENTS_MAX);
     showEvents(byID('events'), events);
     byID('events-empty').hidden = events.length > 0;

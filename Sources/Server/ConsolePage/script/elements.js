@@ -112,6 +112,7 @@ function pathName(path) {
  * @param {string} text
  */
 function command(text) {
+  if (text.startsWith('# ')) return make('small', {}, named(text.slice(2)));
   const [words = '', remark = ''] = text.split(/\s+# (.*)/s);
   const code = make('code', {}, visible(words)), box = make('span', { class: 'command' }, code);
   // Invisible characters could do something else than a reader expects.

@@ -32,8 +32,9 @@ function arcs(servers, radius, labels, kind) {
     // The first arc has its middle at the top.
     const from = (index - 0.5) * share + gap, to = (index + 0.5) * share - gap;
     const [x = '', y = ''] = point(labels, index * share).split(' ');
+    const sign = { leader: '★', follower: '', late: '▲', lost: '▲', silent: '✕', vague: '?' }[look(server)];
     const line = draw('path', { d: arc(radius, from, to), class: `${kind} ${look(server)}` });
-    return labels === 0 || servers.length > 15 ? [line] : [line, draw('text', { x, y, class: `number ${look(server)}` }, String(server.id || ''))];
+    return labels === 0 || servers.length > 15 ? [line] : [line, draw('text', { x, y, class: `number ${look(server)}` }, `${sign}${server.id || ''}`)];
   });
 }
 
@@ -45,7 +46,7 @@ function drawRing(state) {
   const mayFail = state.servers.some((server) => server.state === 'standalone') ? 0 : state.mayFail;
   const value = isLost ? 'no' : mayFail === null ? '?' : String(mayFail);
   const parts = [
-    ...arcs(voters, 78, 78, 'voter'), ...arcs(observers, 94, 0, 'observer'),
+    ...arcs(voters, 76, 76, 'voter'), ...arcs(observers, 97, 0, 'observer'),
     draw('text', { x: 100, y: 104, class: isLost ? 'value lost' : 'value' }, value),
     draw('text', { x: 100, y: 122, class: 'unit' }, isLost ? (state.servers.some(isSilent) ? 'majority' : 'leader') : 'may fail'),
   ];

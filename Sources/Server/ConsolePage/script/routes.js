@@ -98,6 +98,8 @@ let shownSubject = '';
 function title(subject) {
   shownSubject = subject;
   const ensemble = latest?.ensemble;
-  const text = `${plain(subject)} – ${ensemble ? `${plain(ensemble)} – ` : ''}Aviary`;
+  const verdict = latest && judge(latest);
+  const trouble = document.body.classList.contains('stale') ? 'No answer – ' : verdict?.isBad ? `${verdict.title} – ` : '';
+  const text = `${trouble}${plain(subject)} – ${ensemble ? `${plain(ensemble)} – ` : ''}Aviary`;
   if (document.title !== text) document.title = text;
 }

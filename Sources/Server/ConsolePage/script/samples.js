@@ -1,12 +1,11 @@
-// The figures of the last five minutes. Servers tell counters, and two answers make a rate.
+// The figures that the page itself has seen. Servers tell counters, and two answers make a rate.
 
-const SPAN = 5 * 60 * 1000;
 /** Two samples that are farther apart have a gap between them: the page was hidden. */
 const GAP = 15 * 1000;
 
 /**
- * @typedef {'load' | 'latency' | 'lag'} Quantity
- * @typedef {{ time: number, load: number | null, latency: number | null, lag: number | null }} Sample
+ * @typedef {'load' | 'latency' | 'clients' | 'sync' | 'memory' | 'lag'} Quantity
+ * @typedef {{ time: number, absent?: number[] } & Partial<Record<Quantity, number | null>>} Sample
  */
 
 /** @type {Map<number, Sample[]>} */
@@ -44,8 +43,9 @@ function keep(state) {
   for (const server of state.servers) {
     const before = isClose ? latest?.servers.find(({ id }) => id === server.id) : undefined;
     const received = growth(before?.received, server.received);
-    const all = (samples.get(server.id) ?? []).filter(({ time }) => time > state.time - SPAN);
-    all.push({ time: state.time, load: received === null ? null : received / seconds, latency: recentLatency(before, server), lag: server.lag });
+    const all = (samples.get(server.id) ?? []).filter(({ time }) => time > state.time - HOUR);
+    all.push({ time: state.time, load: received === null ? null : received / seconds, latency: recentLatency(before, server), lag: server.lag,
+      clients: server.connections, sync: server.syncAverage, memory: server.memory });
     samples.set(server.id, all);
   }
   for (const id of samples.keys()) if (!state.servers.some((server) => server.id === id)) samples.delete(id);
@@ -60,11 +60,11 @@ function lastSample(quantity, id) {
 }
 
 /**
- * Returns the sample of a server that is nearest to a time.
- * @param {number} id
+ * Returns the sample that is nearest to a time.
+ * @param {Sample[]} all
  * @param {number} time
  */
-function sampleAt(id, time) {
-  const near = (samples.get(id) ?? []).filter((sample) => Math.abs(sample.time - time) < GAP / 2);
+function sampleAt(all, time) {
+  const near = all.filter((sample) => Math.abs(sample.time - time) < GAP / 2);
   return near.reduce((/** @type {Sample | null} */ best, each) => (best && Math.abs(best.time - time) <= Math.abs(each.time - time) ? best : each), null);
 }

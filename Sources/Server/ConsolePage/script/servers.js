@@ -1,24 +1,13 @@
 // The first view: the ensemble as a picture, its servers, and what is wrong.
 
 /** The labels of the cells, which a narrow page shows before the values. */
-const serverColumns = ['Server', 'Behind', 'Clients', 'Requests', 'Latency', 'Znodes', 'Running for', 'Version'];
-
-/**
- * Returns the place of a server on its line: 1 beside the leader, 0 at 100,000 changes behind it.
- * @param {number} lag
- */
-function place(lag) {
-  return 1 - Math.min(1, Math.log10(1 + lag) / 5);
-}
+const serverColumns = ['Server', 'Behind', 'Clients', 'Requests', 'Latency', 'Free disk', 'Running for', 'Version'];
 
 /** @param {Server} server */
 function serverRow(server) {
-  const line = draw('svg', { class: 'line', 'aria-hidden': 'true', height: 18 },
-    draw('line', { x1: 0, y1: 9, x2: '100%', y2: 9 }), draw('circle', { r: 5, cy: 9 }));
   const cells = serverColumns.map((label, index) => make(index === 0 ? 'th' : 'td', { 'data-label': label, scope: index === 0 ? 'row' : null }));
   cells[0]?.append(make('b'), ' ', make('span', { class: 'told' }), make('span', { class: 'state' }));
   cells[1]?.classList.add('way');
-  cells[1]?.append(line, make('span'));
   return make('tr', { 'data-id': server.id }, ...cells);
 }
 
@@ -38,7 +27,7 @@ function fillServer(row, server) {
   const [first, way, ...rest] = /** @type {HTMLElement[]} */ (Array.from(row.children));
   if (!first || !way) return;
   const isLeader = look(server) === 'leader';
-  row.className = server.lag === null && !isLeader && !isSilent(server) ? `${look(server)} vague` : look(server);
+  row.className = look(server);
   const [id, host, state] = Array.from(first.children);
   if (id) say(id, server.id === 0 ? '' : String(server.id));
   if (host) {
@@ -49,10 +38,9 @@ function fillServer(row, server) {
     }
   }
   if (state) say(state, stateName(server));
-  const dot = way.querySelector('circle'), told = way.querySelector('span');
-  if (dot) set(dot, { cx: `${(isSilent(server) || server.lag === null && !isLeader ? 0 : place(server.lag ?? 0) * 100).toFixed(1)}%` });
-  if (told) say(told, isLeader ? 'in front' : isSilent(server) ? '–' : server.lag === null ? 'unknown' : server.lag === 0 ? 'up to date' : counted(server.lag, 'change'));
-  const values = [count(server.connections), ratePerSecond(server), milliseconds(latencyNow(server)), count(server.znodes), duration(server.uptime), release(server)];
+  if (state) set(state, { 'data-health': serverHealth(server) });
+  say(way, isLeader || isSilent(server) ? '–' : server.lag === null ? 'unknown' : server.lag === 0 ? 'up to date' : counted(server.lag, 'change'));
+  const values = [count(server.connections), ratePerSecond(server), milliseconds(latencyNow(server)), bytes(server.diskFree), duration(server.uptime), release(server)];
   rest.forEach((cell, index) => {
     const value = isSilent(server) ? '–' : values[index] ?? '';
     say(cell, value);
@@ -87,20 +75,25 @@ views.ensemble = {
   show() {
     if (latest) this.heard?.(latest);
   },
+  hide() {
+    pastRepeater.stop();
+  },
   heard(state) {
-    const { title: heading, detail, isBad } = judge(state);
+    const { title: heading, detail } = judge(state);
     say(byID('verdict'), heading);
     say(byID('verdict-detail'), detail);
-    set(byID('verdict'), { class: isBad ? 'bad' : null });
+    set(byID('verdict'), { 'data-health': ensembleHealth(state) });
     drawRing(state);
     set(byID('ensemble'), { 'data-alone': state.servers.some((server) => server.state === 'standalone') });
     match(byID('servers').querySelector('tbody') ?? byID('servers'), state.servers, ({ id }) => id, serverRow, fillServer);
+    showOverview(state);
     drawGraphs(state);
-    const urgent = state.findings.slice(0, 3);
+    if (!pastRepeater.isOn) void pastRepeater.start();
+    const findings = merged(state.findings), urgent = findings.slice(0, 3);
     showFindings(byID('urgent'), urgent);
     const more = byID('urgent-more');
-    more.hidden = state.findings.length <= urgent.length;
-    if (more.firstElementChild) say(more.firstElementChild, `All ${count(state.findings.length)} findings`);
+    more.hidden = findings.length <= urgent.length;
+    if (more.firstElementChild) say(more.firstElementChild, `All ${count(findings.length)} findings`);
     const events = sortedEvents(state);
     showEvents(byID('recent'), events.slice(0, 6));
     byID('recent-more').hidden = events.length <= 6;

@@ -37,7 +37,8 @@ function branchRow(branch) {
     event.preventDefault();
     toggle(branch);
   });
-  const figures = [branch.isEphemeral ? 'ephemeral' : '', branch.childCount ? count(branch.childCount) : ''].filter(Boolean).join(' · ');
+  const figures = [branch.isEphemeral ? 'ephemeral' : '', (branch.dataLength ?? 0) >= 1024 ? bytes(branch.dataLength) : '',
+    branch.childCount ? count(branch.childCount) : ''].filter(Boolean).join(' · ');
   const row = make('a', {
     class: 'row', role: 'treeitem', href: znodeAddress(branch.path), 'aria-level': branch.depth, 'aria-posinset': branch.position,
     'aria-setsize': branch.parent?.childCount ?? (branch.parent ? -1 : 1), 'aria-expanded': branch.mayOpen ? String(branch.isOpen) : null,

@@ -1,6 +1,7 @@
 // What the figures of an ensemble mean: the sentence at the top of the page.
 
 /** @typedef {{ title: string, detail: string, isBad: boolean }} Verdict */
+/** @typedef {'good' | 'warn' | 'bad'} Health Each has a colour and a sign. */
 
 /** @param {Server} server */
 function isSilent(server) {
@@ -34,6 +35,8 @@ function judge(state) {
   // A screen reader reads each new title, so the title has no number that changes all the time.
   if (last && late.length === 1) return { title: `Server ${last.id} is behind`, detail: `It lacks ${counted(last.lag ?? 0, 'change')}. ${detail}`, isBad: true };
   if (late.length > 1) return { title: `${subject(ids(late))} are behind`, detail, isBad: true };
+  const lost = servers.filter((server) => look(server) === 'lost');
+  if (lost.length > 0) return { title: `${subject(ids(lost))} ${lost.length === 1 ? 'does' : 'do'} not follow the leader`, detail, isBad: true };
   const hidden = servers.filter((server) => server.state === null);
   if (hidden.length > 0) {
     const why = 'the configuration does not name the client port';
@@ -85,5 +88,22 @@ function look(server) {
   if (server.state === 'leader' || server.state === 'standalone') return 'leader';
   if (isSilent(server)) return 'silent';
   if (server.state === 'no-quorum' || server.state === 'read-only') return 'lost';
+  if (server.state === null) return 'vague';
   return server.isLate ? 'late' : 'follower';
+}
+
+/**
+ * @param {Server} server
+ * @returns {Health | null} null: it cannot be asked
+ */
+function serverHealth(server) {
+  return /** @type {const} */ ({ leader: 'good', follower: 'good', late: 'warn', lost: 'warn', silent: 'bad', vague: null })[look(server)];
+}
+
+/**
+ * @param {State} state
+ * @returns {Health}
+ */
+function ensembleHealth(state) {
+  return !hasMajority(state) || state.servers.some(isSilent) ? 'bad' : judge(state).isBad ? 'warn' : 'good';
 }

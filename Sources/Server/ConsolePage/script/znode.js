@@ -1,4 +1,4 @@
-// One znode: its data, its Stat and its ACL.
+// One znode: its data, its history, its Stat and its ACL.
 
 const permissionNames = /** @type {[string, string][]} */ ([['r', 'read'], ['w', 'write'], ['c', 'create'], ['d', 'delete'], ['a', 'change the ACL']]);
 
@@ -32,6 +32,14 @@ function accessText(access) {
 function accessName(access) {
   if (access.scheme === 'world') return 'Every client';
   return make('span', {}, plain(access.scheme), ': ', named(access.id));
+}
+
+/**
+ * Returns the entry as the shell writes it.
+ * @param {Access} access
+ */
+function accessCode(access) {
+  return make('small', {}, make('code', {}, named(`${access.scheme}:${access.id}:${access.permissions}`)));
 }
 
 /**
@@ -107,12 +115,13 @@ async function showZnode(path, form) {
     if (znodeTurn !== turn) return;
     shownZnode = znode;
     znodeMayChange = latest?.mayChange ?? false;
-    const acl = znode.acl === null ? [make('p', { class: 'empty' }, 'You may not see the ACL.')] : [factList(znode.acl.map((each) => [accessName(each), accessText(each)]))];
-    article.replaceChildren(back, trail(path), ...changeButtons(znode), ...dataPart(znode, form), make('h3', {}, 'Stat'), stat(znode), make('h3', {}, 'ACL'), ...acl);
+    const acl = znode.acl === null ? [make('p', { class: 'empty' }, 'You may not see the ACL.')] : [factList(znode.acl.map((each) => [accessName(each), accessText(each), ' ', accessCode(each)]))];
+    article.replaceChildren(back, trail(path), ...changeButtons(znode), ...dataPart(znode, form), historyPart(path), make('h3', {}, 'Stat'), stat(znode), make('h3', {}, 'ACL'), ...acl);
   } catch (error) {
     if (znodeTurn !== turn) return;
     shownZnode = null;
     article.replaceChildren(back, trail(path), make('p', { class: 'note' }, ...refusedZnode(error)));
+    if (error instanceof Refusal && error.status === 404) article.append(historyPart(path));
   }
 }
 

@@ -17,8 +17,11 @@ package struct ServerEvent: Equatable, Sendable {
 /// The last events of a server, the oldest first.
 struct ServerEvents {
     static let countMax = 50
+    private static let roleCountMax = 200
 
     private(set) var all: [ServerEvent] = []
+    /// The last roles, each with the monotonic time of its beginning.
+    private(set) var roles: [(time: Int64, role: ReplicaRole)] = []
     /// The servers that follow this one.
     private var learners: Set<ServerID> = []
     /// The servers that this one has lost since it became the leader.
@@ -45,6 +48,8 @@ struct ServerEvents {
 
     mutating func noteRole(_ role: ReplicaRole, _ now: Moment) {
         (learners, lost) = ([], [])
+        if roles.count == ServerEvents.roleCountMax { roles.removeFirst() }
+        roles.append((now.monotonicMilliseconds, role))
         switch role {
         case .standalone: note("serves alone", now)
         case .looking: note("looks for a leader", now)

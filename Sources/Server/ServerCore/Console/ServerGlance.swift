@@ -42,6 +42,7 @@ package struct ServerGlance: Equatable, Sendable {
     package var adminPort: UInt16?
     /// The number of early warnings of each kind, without those of which there are none.
     package var earlyWarnings: [String: Int64] = [:]
+    package var overview: [OverviewFigure: Double] = [:]
     package var events: [ServerEvent] = []
 
     /// Creates a server about which nothing is known.

@@ -6,7 +6,7 @@
 // equal sentences.
 
 import AviaryJute
-import AviaryRecords
+package import AviaryRecords
 import Tree
 
 /// One thing that is wrong, or soon will be.
@@ -28,6 +28,13 @@ package struct StandingWarning: Equatable, Sendable {
         self.init(text, isError: isError)
         self.znode = znode
     }
+}
+
+/// The znode of a warning, for a link in the console.
+package struct WarnedZnode: Sendable {
+    package let path: Path
+    package let kind: String
+    package let sentence: String
 }
 
 extension Replica {
@@ -59,6 +66,18 @@ extension Replica {
                 let name = warning.znode.map { publicName(of: $0) + " " } ?? ""
                 let line = String(warning.text.map { $0.isWhitespace ? " " : $0 })
                 return MetricSample("\(kind)_finding_\(place + 1)", .text(start + name + line))
+            }
+        }
+    }
+
+    /// Returns the znodes of the warnings that a caller may know, each with its sentence in `mntr`.
+    package func warnedZnodes(credentials: [Identity]) -> [WarnedZnode] {
+        standingWarnings.flatMap { kind, all in
+            all.prefix(Replica.toldCountMax).compactMap { warning -> WarnedZnode? in
+                guard let path = warning.znode, visiblePath(path, credentials: credentials) == path
+                else { return nil }
+                let sentence = "\(publicName(of: path)) \(warning.text)"
+                return WarnedZnode(path: path, kind: kind, sentence: sentence)
             }
         }
     }

@@ -1,3 +1,5 @@
+import AviaryJute
+import AviaryRecords
 import Configuration
 import Formats
 import Messages
@@ -15,6 +17,8 @@ package struct ConsoleFinding: Equatable, Sendable {
     package var text: String
     /// The command to type next; nil if no command helps.
     package var remedy: String?
+    /// The kind of early warning, if the finding stands for all of that kind.
+    fileprivate var kind: String?
 
     package init(
         code: String, isError: Bool, server: Int?, text: String, remedy: String? = nil
@@ -24,6 +28,14 @@ package struct ConsoleFinding: Equatable, Sendable {
         self.server = server
         self.text = text
         self.remedy = remedy
+    }
+
+    /// Returns the finding with the paths of its znodes, if it has any.
+    func json(linking warned: [WarnedZnode]) -> JSONValue {
+        // The sentence is all that `mntr` tells the doctor of a warning, so it is its key.
+        let paths = warned.filter { $0.kind == kind || text.hasSuffix(": " + $0.sentence) }
+            .map { JSONValue.string($0.path.description) }
+        return paths.isEmpty ? json : json.adding([JSONValue.Field("znodes", .list(paths))])
     }
 
     var json: JSONValue {
@@ -109,12 +121,14 @@ extension ConsoleFinding {
                 \.id)
             guard !ids.isEmpty else { return nil }
             let names = ids.map(String.init).joined(separator: ", ")
-            return ConsoleFinding(
+            var finding = ConsoleFinding(
                 code: kind == .tree ? "tree-differs" : "trouble-ahead", isError: kind == .tree,
                 server: ids.count == 1 ? ids[0] : nil,
                 text:
                     "\(ids.count == 1 ? "server" : "servers") \(names): \(kind.text). The log says more"
             )
+            finding.kind = kind.rawValue
+            return finding
         }
     }
 }

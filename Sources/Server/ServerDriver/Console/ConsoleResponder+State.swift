@@ -17,7 +17,9 @@ extension ConsoleResponder {
         let diagnosis =
             isTrusted ? examination.diagnosis(look.servers.map(\.glance.state)) : nil
         let findings = diagnosis?.findings ?? ConsoleFinding.of(look.servers, look.margin)
-        let own = try await ask { replica, _ in Int(replica.serverID.rawValue) }
+        let (own, warned) = try await ask { replica, _ in
+            (Int(replica.serverID.rawValue), replica.warnedZnodes(credentials: caller.identities))
+        }
         let user = caller.identities.last { !["ip", "super"].contains($0.scheme) }
         return .fields([
             "ensemble": JSONValue(settings.ensemble), "asked": .integer(own),
@@ -27,7 +29,7 @@ extension ConsoleResponder {
             "mayFail": JSONValue(look.mayFail),
             "voters": .integer(look.servers.count(where: \.isVoter)),
             "answering": .integer(look.answering), "servers": .list(look.servers.map(\.json)),
-            "findings": .list(findings.map(\.json)),
+            "findings": .list(findings.map { $0.json(linking: warned) }),
             "findingsOf": .string(diagnosis == nil ? "server" : "doctor"),
             "findingsTime": JSONValue(diagnosis.map { Int($0.time) }), "events": .list(look.events),
         ])
@@ -36,7 +38,7 @@ extension ConsoleResponder {
     /// Asks this server and, through the collector, all others.
     private func look(_ request: HTTPRequest) async throws(ConsoleRefusal) -> EnsembleLook {
         let askedAt = NIODeadline.now()
-        let (own, membership) = try await ask { ($0.glance($1), $0.currentMembership) }
+        let (own, membership) = try await ownGlance()
         let reading = ZxidTrail.Reading(
             zxid: own.zxid ?? .zero, askedAt: askedAt, answeredAt: .now())
         let answers = try await answers(of: membership, besides: own.id)
@@ -118,7 +120,7 @@ extension ConsoleResponder {
 
     /// Answers `/data/part`: what this server tells others about itself.
     func part() async throws(ConsoleRefusal) -> JSONValue {
-        let (own, membership) = try await ask { ($0.glance($1), $0.currentMembership) }
+        let (own, membership) = try await ownGlance()
         return own.json.adding([
             JSONValue.Field(
                 "address", JSONValue(membership.member(own.id)?.quorum.description)),

@@ -1,6 +1,7 @@
 import AviaryRecords
 import Configuration
 import Formats
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import ServerCore
@@ -19,6 +20,7 @@ final class ConsoleResponder: Sendable {
         /// The port of this server for clients without TLS; nil if there is none.
         var clientPlace: ProbeAddress?
         var parts = PartSettings()
+        var history: HistoryReader?
         /// Whether a trusted proxy names the addresses of callers.
         var trustsForwardedFor = false
         /// Whether a caller with the server's own address uses this machine.
@@ -47,6 +49,9 @@ final class ConsoleResponder: Sendable {
     let searches: NIOLoopBound<SearchTable>
     let loop: any EventLoop
     private let turns: ServerTurns
+    let recorded = NIOLockedValueBox(ServerPast())
+    let overview = NIOLockedValueBox(
+        (figures: [OverviewFigure: Double](), until: NIODeadline.distantPast))
 
     /// Creates the responder; call this on the loop of the server.
     init(
@@ -60,6 +65,7 @@ final class ConsoleResponder: Sendable {
         self.searches = NIOLoopBound(SearchTable(), eventLoop: host.loop)
         self.loop = loop
         self.turns = turns
+        if settings.console.audience != .off { recordPast() }
     }
 
     /// Returns the name in the mark of an ensemble, which is `NAME.` and 16 digits if the launcher has
@@ -120,9 +126,12 @@ final class ConsoleResponder: Sendable {
             throw ConsoleRefusal(405, "\(request.path) needs POST.")
         case _ where isPost: throw ConsoleRefusal(405, "Use GET to read data.")
         case "/data/part" where request.query["by"] != nil: return try await usage(request, caller)
+        case "/data/part" where request.query["seconds"] != nil: return try await ownPast(request)
         case "/data/part": return try await part()
         case "/data/state": return try await state(request, caller)
         case "/data/znode": return try await znode(request, caller)
+        case "/data/past": return try await past(request)
+        case "/data/history": return try await history(request, caller)
         case "/data/search": return try await search(request, caller)
         case "/data/sessions": return try await sessions(request, caller)
         case "/data/queues": return try await queues(request, caller)

@@ -30,6 +30,9 @@ extension ServerGlance {
         dataSize = figures.count("zk_approximate_data_size").map { Int64($0) }
         uptime = figures.count("zk_uptime").map { Int64($0) }
         syncAverage = figures["zk_avg_fsynctime"].flatMap { Double($0)?.sane }
+        for (name, figure) in OverviewFigure.byMetric {
+            overview[figure] = figures["zk_\(name)"].flatMap { Double($0)?.sane }
+        }
         adminPort = figures["zk_admin_port"].flatMap { UInt16($0) }
         for kind in EarlyWarning.allCases.map(\.rawValue) {
             guard let count = figures.count("zk_\(kind)_early_warnings"), count > 0 else {
@@ -63,6 +66,9 @@ extension ServerGlance {
         dataSize = number("dataSize")
         uptime = number("uptime")
         syncAverage = value["syncAverage"]?.number
+        for figure in OverviewFigure.allCases {
+            overview[figure] = number(figure.rawValue).map { Double($0) }
+        }
         adminPort = number("adminPort").flatMap { UInt16(exactly: $0) }
         for kind in EarlyWarning.allCases.map(\.rawValue) {
             guard let count = value["earlyWarnings"]?[kind]?.integer, count > 0 else { continue }
@@ -81,6 +87,9 @@ extension ServerGlance {
         func field(_ name: String, _ number: Int64?) -> JSONValue.Field {
             JSONValue.Field(name, JSONValue(number.map { Int($0) }))
         }
+        let more = OverviewFigure.allCases.map { figure in
+            field(figure.rawValue, overview[figure].flatMap { Int64(exactly: $0.rounded()) })
+        }
         return [
             JSONValue.Field("state", JSONValue(state?.rawValue)),
             JSONValue.Field("version", JSONValue(version)),
@@ -92,7 +101,7 @@ extension ServerGlance {
             field("latencyCount", latencyCount), field("znodes", znodes),
             field("watches", watches), field("dataSize", dataSize), field("uptime", uptime),
             JSONValue.Field("syncAverage", JSONValue(syncAverage)),
-        ]
+        ] + more
     }
 
     /// Everything that another server of ours reads.

@@ -37,6 +37,7 @@ extension RunningServer {
         let configuration = files.configuration
         var settings = ConsoleResponder.Settings()
         settings.console = configuration.console
+        settings.history = HistoryReader(directories, in: fileSystem)
         settings.ensemble = configuration.ensemble.map(ConsoleResponder.ensembleName)
         settings.clientPlace = files.plainPort.map { port in
             let address = configuration.clientPortAddress ?? "0.0.0.0"
