@@ -75,7 +75,9 @@ package struct SSHSettings: Equatable, Sendable {
 extension EnsembleSpec {
     /// Whether a supervisor stays in the background: the spec says so, or has work for one.
     package var isSupervised: Bool {
-        supervise ?? (hasOwnCA || repair != nil || servers.contains { $0.priority != nil })
+        supervise
+            ?? (hasOwnCA || repair != nil || backup != nil
+                || servers.contains { $0.priority != nil })
     }
 
     /// Returns the spec with all open values filled in from the existing ensemble.

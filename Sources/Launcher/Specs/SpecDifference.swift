@@ -164,7 +164,8 @@ extension EnsembleSpec {
     /// Returns this spec with the values of another one that only the supervisor uses.
     package func supervised(like other: EnsembleSpec) -> EnsembleSpec {
         var spec = self
-        (spec.supervise, spec.repair) = (other.supervise, other.repair)
+        (spec.supervise, spec.repair, spec.backup) = (other.supervise, other.repair, other.backup)
+        if hasOwnCA, other.hasOwnCA, tlsStage == other.tlsStage { spec.tls = other.tls }
         for (place, own) in servers.enumerated() {
             let server = other.servers.first { $0.id == own.id } ?? own
             (spec.servers[place].zone, spec.servers[place].priority) = (

@@ -1,3 +1,4 @@
+import Backups
 package import Ensembles
 package import Messages
 import Reconciler
@@ -12,6 +13,7 @@ package final class SupervisorRun {
 
     private let servers: SupervisedEnsemble
     private let restarts: Supervisor
+    private let backup: BackupKeeper
     private let isBackground: Bool
     private let tell: @Sendable (Message) -> Void
     private var lock: SupervisorLock?
@@ -30,6 +32,7 @@ package final class SupervisorRun {
             folder.noteEvent($0)
         }
         (servers, self.isBackground, self.tell) = (SupervisedEnsemble(ensemble), isBackground, tell)
+        backup = BackupKeeper(ensemble.folder, binary: ensemble.binary)
         restarts = Supervisor(servers, clock: OwnThread("supervisor")) { event in
             switch event {
             case .crashed(let id, let ending, let delay):
@@ -52,8 +55,10 @@ package final class SupervisorRun {
         case .allStopped: return .allStopped
         case .removed: return .removed
         }
-        // A change renews certificates itself.
-        if !servers.isChanging { servers.renewCertificates(tell: tell) }
+        // A change renews certificates itself, and 'down' ends the backup.
+        guard !servers.isChanging else { return .active }
+        servers.renewCertificates(tell: tell)
+        backup.tend(tell: tell)
         return .active
     }
 

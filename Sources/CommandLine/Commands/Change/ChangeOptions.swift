@@ -103,9 +103,9 @@ struct ChangeOptions: ParsableArguments {
     /// Carries out a change and shows its result.
     func apply(_ source: DesiredStateSource) async throws {
         try checkCertificates(of: source)
-        let (clients, edits) = (source.clients, source.edits)
+        let clients = source.clients
         source.noteLostAddresses()
-        if !source.backupChanges.isEmpty { Program.note(source.backupNote) }
+        if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
         try await apply(
             { settings in
                 var settings = settings
@@ -116,9 +116,6 @@ struct ChangeOptions: ParsableArguments {
             done: { report in
                 source.noteSpecFile()
                 if let wayBack = source.wayBack { Program.note(wayBack) }
-                if report.stepCount == 0, !edits.isEmpty {
-                    return "Done, without a restart: \(edits.text)"
-                }
                 return text(report, source, clientsBefore: clients)
             },
             interrupted: {
@@ -165,7 +162,7 @@ struct ChangeOptions: ParsableArguments {
         _ report: ChangeReport, _ source: DesiredStateSource, clientsBefore: [String]
     ) -> String {
         guard report.stepCount > 0 else {
-            if !source.backupChanges.isEmpty { return "Done: no server was restarted." }
+            if !source.edits.isEmpty { return "Done: no server was restarted." }
             return "\(source.name) already matches: nothing to change"
         }
         let clients = source.clients

@@ -35,14 +35,16 @@ struct DesiredStateSource {
     private(set) var isContinued = false
     /// The command that restores what the change costs; shown after the change.
     var wayBack: Message?
-    /// The edits of the key `backup`, which need no step.
-    private(set) var backupChanges: [SpecDifference] = []
+    /// The edits that need no step, because only the supervisor uses them.
+    private(set) var edits: [SpecDifference] = []
 
     /// Creates the desired state of an ensemble of this machine.
     init(_ wanted: EnsembleSpec, in folder: EnsembleFolder, holding lock: HeldChangeLock? = nil) {
         self.init(.local(folder), wanted)
         self.lock = lock
-        backupChanges = BackupSpec.differences((try? folder.load())?.backup, wanted.backup)
+        if let record = try? folder.load() {
+            edits = SpecDifference.between(record, record.supervised(like: wanted))
+        }
         self.isContinued = ((try? folder.loadWanted()) ?? nil) != nil
     }
 
@@ -140,9 +142,6 @@ struct DesiredStateSource {
         }
     }
 
-    /// The edits of the key `backup`, as a line.
-    var backupNote: String { "\(name): \(backupChanges.text)" }
-
     /// The name of the ensemble.
     var name: String {
         switch ensemble {
@@ -192,15 +191,6 @@ struct DesiredStateSource {
                 .map(String.init).sorted()
         // Only the servers know which part of the spec is in force already.
         case .external: []
-        }
-    }
-
-    /// The edits that need no step, because only the launcher and the supervisor use them.
-    var edits: [SpecDifference] {
-        guard case .local(let folder) = ensemble, let record = try? folder.load() else { return [] }
-        let isNewTLS = record.tls != wanted.tls && record.tlsStage == wanted.tlsStage
-        return SpecDifference.between(record, wanted).filter {
-            $0.kind == .reach || isNewTLS && $0.kind == .setting
         }
     }
 

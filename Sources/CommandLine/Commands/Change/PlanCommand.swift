@@ -52,21 +52,22 @@ struct PlanCommand: AsyncParsableCommand {
                 try LauncherFile.write(file.text(plan), asked: Files.absolute(out))
             }
             // No step is left of the interrupted change: delete its record.
-            if spec == nil, plan.entries.isEmpty, plan.obstacle == nil { source.finish() }
-            let zones = source.wanted.zones.isEmpty ? nil : source.wanted.criticalZones()
-            options.output.show(
-                plan.json(ensemble: name).setting(
-                    "criticalZones", zones.map { .list($0.map { .string($0) }) }),
-                plan.text(ensemble: name) + (source.wanted.zoneSummary().map { "\n" + $0 } ?? ""))
-            if plan.entries.isEmpty, !source.edits.isEmpty {
-                Program.note(
-                    "These edits need no step, and \(run: .apply) adopts them: \(source.edits.text)"
-                )
+            let hasChanges = !plan.entries.isEmpty || !source.edits.isEmpty
+            if spec == nil, !hasChanges, plan.obstacle == nil { source.finish() }
+            var lines = source.edits.isEmpty ? [] : ["\(name): \(source.edits.text)"]
+            if lines.isEmpty || !plan.entries.isEmpty || plan.obstacle != nil {
+                lines.append(plan.text(ensemble: name))
             }
+            var json = plan.json(ensemble: name)
+            if !source.edits.isEmpty { json = json.setting("changes", .bool(true)) }
+            if let line = source.wanted.zoneSummary() {
+                lines.append(line)
+                json = json.setting(
+                    "criticalZones", .list(source.wanted.criticalZones().map { .string($0) }))
+            }
+            options.output.show(json, lines.joined(separator: "\n"))
             if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
-            if !plan.entries.isEmpty || !source.backupChanges.isEmpty {
-                throw ExitCode(ExitStatus.planHasChanges.rawValue)
-            }
+            if hasChanges { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
         }
     }
 }

@@ -34,6 +34,7 @@ struct DownCommand: ParsableCommand {
             var left: [String] = []
             var chosen: (own: [String], former: [String]) = ([], [])
             let stopped = try found.exclusively(for: "down") { found in
+                // Only now: a refused command must not leave the servers without it.
                 found.folder.stopSupervisor()
                 if found.spec.runtime == .process { chosen = found.chosenDirectories }
                 let stopped = try found.stopShowingProgress(nil, interruption)

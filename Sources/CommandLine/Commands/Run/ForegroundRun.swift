@@ -14,8 +14,7 @@ struct ForegroundRun {
         let supervisor = SupervisorRun(ensemble) { Program.note($0) }
         var ids = ensemble.spec.servers.map(\.id)
         var log = MergedLog(ensemble.servers, isColoured: Program.isColoured, fromStart: false)
-        let backup = BackupKeeper(ensemble.folder, binary: Program.path)
-        defer { backup.stop() }
+        defer { BackupKeeper(ensemble.folder, binary: Program.path).stop() }
         while !interruption.wait(milliseconds: 50) {
             for line in log.newLines() { print(line.text) }
             // Without a terminal or reader the servers would run unwatched, so stop them as Ctrl-C

@@ -62,8 +62,9 @@ package struct Resumption: Equatable, Sendable {
             // The servers do not know how their hosts are reached, so such edits take effect at
             // once.
             spec = known.reached(like: edited).supervised(like: edited)
-            left = all.filter { $0.kind != .reach }
-            taken = all.filter { $0.kind == .reach }
+            let adopted = SpecDifference.between(known, known.supervised(like: edited))
+            left = all.filter { $0.kind != .reach && !adopted.contains($0) }
+            taken = all.filter { $0.kind == .reach || adopted.contains($0) }
             return
         }
         spec = edited
