@@ -14,6 +14,7 @@ import pytest
 
 from harness import closed, places
 from harness.launcher import aviary  # noqa: F401  (a fixture)
+from harness.load import Load
 from harness.ssh import write_spec
 from harness.waiting import eventually
 
@@ -167,6 +168,27 @@ def test_one_backup_runs_whatever_happens_to_its_supervisors(aviary, supervise, 
     aviary.do("down")
     assert not aviary.status()["backup"]["running"]
     assert [each.name for each in (tmp_path / "backup").glob("history-*")] == ["history-1"]
+
+
+def test_trials_pass_and_streams_are_complete_under_load_and_changes(aviary, supervise, tmp_path):
+    command = f"cat >{tmp_path}/part && mv {tmp_path}/part {tmp_path}/$AVIARY_BACKUP_START.tar"
+    supervise(spec_with(tmp_path, f"{{folder: {tmp_path}/backup, trial: 1s, rotate: 2s, command: '{command}'}}", servers=3))
+    load = Load(aviary.addresses())
+    write_and_prove(aviary, "/first")
+    for change in (["roll"], ["replace", "1"]):
+        aviary.do(*change)
+        write_and_prove(aviary, "/" + change[0])
+    measured(aviary, lambda found: found["trial_ok"] == 1 and found["lag_seconds"] < 10)
+    eventually(lambda: len(list(tmp_path.glob("*.tar"))) >= 3)
+    load.end(aviary)
+    write_and_prove(aviary, "/last")
+    aviary.do("down")
+    assert "trial restore failed" not in (tmp_path / "home/orders/backup.log").read_text()
+    for archive in tmp_path.glob("*.tar"):
+        archive.with_suffix("").mkdir()
+        subprocess.run(["tar", "-xf", archive, "-C", archive.with_suffix("")], check=True)
+        aviary.do("restore", archive.with_suffix(""), "--into", archive.with_suffix(".data"))
+    assert b"/last" in max(tmp_path.glob("*.tar")).read_bytes()
 
 
 @pytest.mark.parametrize("lost", ["disks", "launcher"])
