@@ -12,7 +12,7 @@ ARG DEBIAN=debian:bookworm-slim
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libyaml-dev zlib1g-dev pkg-config make python3 binutils dash busybox-static bash \
-        ca-certificates \
+        ca-certificates libgssapi-krb5-2 \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
@@ -26,7 +26,7 @@ RUN --mount=type=cache,id=aviary-build,target=/source/.build,sharing=locked \
 
 FROM ${DEBIAN} AS binary
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends binutils busybox-static ca-certificates \
+    && apt-get install -y --no-install-recommends binutils busybox-static ca-certificates libgssapi-krb5-2 \
     && rm -rf /var/lib/apt/lists/*
 COPY docker /docker
 ARG BINARY=aviary

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Puts the root of the image together: assemble.sh AVIARY_BINARY DIRECTORY
-# It holds the program, the few libraries that it is linked with, a bundle of CAs, and two shells, busybox and a few commands
+# It holds the program, the few libraries that it uses, a bundle of CAs, and two shells, busybox and a few commands
 # for the health checks and start scripts of existing compose files. Run it as root, or in fakeroot.
 set -eu
 umask 022
@@ -24,6 +24,9 @@ busybox busybox-static
 update-ca-certificates ca-certificates
 END
 )
+# The program loads this library only for Kerberos, so ldd does not list it. It is beside the C library.
+gssapi=$(LD_PRELOAD='' ldd /bin/sh | sed -n 's/.*=> \(\/.*\)\/libc\.so\.6 .*/\1/p')/libgssapi_krb5.so.2
+[ -f "$gssapi" ] || missing="$missing libgssapi-krb5-2"
 if [ -n "$missing" ]; then
     echo "assemble.sh: a program that the image needs is not installed. Type: apt-get install$missing" >&2
     exit 1
@@ -50,13 +53,14 @@ done
 ln -s ../bin "$root/usr/bin"
 
 # Each library at the path by which the loader is known to find it, the loader at its own.
-for program in "$binary" "$root/bin/sh" "$root/bin/bash" "$root/bin/busybox"; do
+for program in "$binary" "$root/bin/sh" "$root/bin/bash" "$root/bin/busybox" "$gssapi"; do
     # Otherwise ldd would list the library of fakeroot.
     LD_PRELOAD='' ldd "$program" 2>/dev/null || true
 done | sed -n 's/.*=> \(\/[^ ]*\).*/\1/p; s/^[[:space:]]*\(\/[^ ]*\) (.*/\1/p' | sort -u | while read -r library; do
     mkdir -p "$root$(dirname "$library")"
     cp -L "$library" "$root$library"
 done
+cp -L "$gssapi" "$root$gssapi"
 # Without a cache the loader looks into a few folders only; this names the one in use.
 dirname "$(ldd "$binary" | sed -n 's/.*libc\.so\.6 => \(\/[^ ]*\).*/\1/p')" >"$root/etc/ld.so.conf"
 ldconfig -r "$root"
@@ -72,8 +76,11 @@ mkdir -p "$root/etc/ssl/certs"
 awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
 
 # The licences of Debian's parts, and those of the program if it comes from the tarball.
-mkdir -p "$root/usr/share/doc"
-for package in bash busybox-static ca-certificates dash libc6 libgcc-s1 libtinfo6; do
+# Scanners make the SBOM of an image without dpkg from status.d.
+mkdir -p "$root/usr/share/doc" "$root/var/lib/dpkg/status.d"
+for package in bash busybox-static ca-certificates dash libc6 libgcc-s1 libtinfo6 \
+    libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libcom-err2 libkeyutils1; do
+    dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/$package" 2>/dev/null || rm "$root/var/lib/dpkg/status.d/$package"
     [ ! -f "/usr/share/doc/$package/copyright" ] || install -D -m 644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
 done
 documents=$(dirname "$binary")/../share/doc/aviary

@@ -7,7 +7,7 @@ if ! command -v dpkg-query >/dev/null; then
     exit 1
 fi
 missing=
-for package in python3 binutils rpm busybox-static ca-certificates fakeroot; do
+for package in python3 binutils rpm busybox-static ca-certificates fakeroot libgssapi-krb5-2; do
     [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing="$missing $package"
 done
 [ -n "$missing" ] || exit 0
