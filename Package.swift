@@ -72,6 +72,10 @@ let package = Package(
         module("Base/AviaryRecords", ["AviaryJute"]),
         // Logins with user and password, on both sides
         module("Base/AviaryDigestMD5", ["AviaryJute", "Crypto"]),
+        // The calls of MIT's Kerberos library, which is loaded at run time
+        module("Base/AviaryGSSAPI", []),
+        // Logins with Kerberos, on both sides and on threads of their own
+        module("Base/AviaryKerberos", ["AviaryGSSAPI", "AviaryRecords"]),
         // JSON, tables and words for a shell
         module("Base/Formats", []),
         // Errors and messages in which proposed commands are values
@@ -91,8 +95,9 @@ let package = Package(
         module(
             "Client/AviaryClient",
             [
-                "AviaryDigestMD5", "AviaryJute", "AviaryRecords", "AviaryResolver", "DequeModule",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOSSL",
+                "AviaryDigestMD5", "AviaryJute", "AviaryKerberos", "AviaryRecords",
+                "AviaryResolver", "DequeModule", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+                "NIOSSL",
             ]),
         // Recipes over the client library
         module(
@@ -128,6 +133,8 @@ let package = Package(
                 "AviaryRecords", "Configuration", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
                 "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "SystemCalls", "X509",
             ]),
+        // The login of a client, from a JAAS file
+        module("Server/ClientLogins", ["AviaryClient", "Configuration", "Storage", "SystemCalls"]),
         // The console's page, which only C can put into the program
         module(
             "Server/ConsolePage", [],
@@ -136,8 +143,11 @@ let package = Package(
         module(
             "Server/ServerProbes",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
-                "Formats", "NIOCore", "NIOPosix", "NIOSSL", "Storage", "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryKerberos", "AviaryRecipeMachines",
+                "AviaryRecords", "CChecksum", "Certificates", "Configuration", "ConsolePage",
+                "Crypto", "Formats", "Messages", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "NIOPosix", "NIOSSL", "NIOTLS", "Quorum", "ServerCore", "ServerProbes", "Storage",
+                "SystemCalls",
             ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(
@@ -308,9 +318,9 @@ let package = Package(
         module(
             "CommandLine/InteractiveShell",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
-                "Formats", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "ServerProbes",
-                "Storage", "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "ClientLogins",
+                "Configuration", "Formats", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+                "ServerProbes", "Storage", "SystemCalls",
             ]),
         // The subcommands of the program
         module(
@@ -440,7 +450,10 @@ let package = Package(
             ]),
         tests(
             "CommandLine/InteractiveShellTests",
-            ["AviaryClient", "AviaryJute", "AviaryRecords", "InteractiveShell", "Simulation"]),
+            [
+                "AviaryClient", "AviaryJute", "AviaryRecords", "ClientLogins", "Configuration",
+                "InteractiveShell", "Simulation",
+            ]),
         tests("Testing/FuzzingTests", ["Fuzzing"]),
         tests(
             "Testing/SimulationTests",

@@ -24,12 +24,16 @@ private let impure: [String: String] = [
     "Glibc": "take time, randomness and files as arguments, or go through Storage's FileSystem",
     "Musl": "take time, randomness and files as arguments, or go through Storage's FileSystem",
     "Darwin": "take time, randomness and files as arguments, or go through Storage's FileSystem",
+    "AviaryKerberos": "return the token as an effect, and take a KerberosStep as an event",
     "Logging": "return what happened as a value; a driver logs it",
 ]
 
 /// Files in these targets that do I/O nevertheless, and the modules that they may import.
 private let drivers: [(prefix: String, modules: Set<String>)] = [
-    ("Sources/Client/AviaryClient/Transport/", ["NIOPosix", "NIOCore", "Glibc", "Musl", "Darwin"]),
+    (
+        "Sources/Client/AviaryClient/Transport/",
+        ["AviaryKerberos", "NIOPosix", "NIOCore", "Glibc", "Musl", "Darwin"]
+    ),
     ("Sources/Client/AviaryClient/ZooKeeperClient", ["NIOPosix", "NIOCore"]),
     ("Sources/Server/Storage/FileSystem/", ["Glibc", "Musl", "Darwin"]),
     // Allocates memory in pages, which has no effect outside the process.

@@ -23,7 +23,7 @@ extension ZooKeeperClient {
         public var tls: TLS?
         /// A `user:password` of the scheme `digest`, which goes before the first request.
         package var password: String?
-        /// The user as whom the client logs in (SASL DIGEST-MD5); nil for no login.
+        /// The user as whom the client logs in with SASL; nil for no login.
         public var login: Login?
 
         /// Creates the default options.
@@ -35,7 +35,7 @@ extension ZooKeeperClient {
         }
     }
 
-    /// A user and password for a login with SASL DIGEST-MD5.
+    /// A login with SASL: a user and password for DIGEST-MD5, or Kerberos.
     ///
     /// If a server rejects the login or offers none, the session ends with `authFailed`. An access
     /// control list names the user with the scheme `sasl`.
@@ -44,8 +44,16 @@ extension ZooKeeperClient {
         public var user: String
         /// The password of the user.
         public var password: String
+        /// The settings for Kerberos, which replace `user` and `password`; nil for DIGEST-MD5.
+        public var kerberos: Kerberos?
 
-        /// Creates a login.
+        /// Creates a login with Kerberos.
+        public init(kerberos: Kerberos) {
+            self.init(user: kerberos.principal ?? "", password: "")
+            self.kerberos = kerberos
+        }
+
+        /// Creates a login with DIGEST-MD5.
         public init(user: String, password: String) {
             self.user = user
             self.password = password

@@ -154,7 +154,7 @@ public final class ZooKeeperClient: Sendable {
         case .connected, .connectedReadOnly: return true
         case .connecting: return false
         case .expired: throw ZooKeeperError(.sessionExpired)
-        case .authFailed: throw ZooKeeperError(.authFailed)
+        case .authFailed: throw ZooKeeperError(.authFailed, cause: status.failure)
         case .closed: throw ZooKeeperError(.closed)
         }
     }
@@ -262,7 +262,7 @@ extension ZooKeeperClient {
             let hasTried = reply.error == .connectionLoss && !reply.mayHaveBeenPerformed
             throw ZooKeeperError(
                 reply.error, path: path, mayHaveBeenPerformed: reply.mayHaveBeenPerformed,
-                cause: hasTried ? status.failure : nil)
+                cause: hasTried || reply.error == .authFailed ? status.failure : nil)
         }
         return reply.body
     }

@@ -1,5 +1,6 @@
 import AviaryClient
 import Certificates
+import ClientLogins
 import Configuration
 import Storage
 import SystemCalls
@@ -50,7 +51,7 @@ struct ConnectionSettings {
             }
         }
         do throws(ConfigurationProblem) {
-            login = try Self.login(client, in: fileSystem)
+            login = try ClientLogin.read(client, in: fileSystem)
             if path != nil, client.logsIn, login == nil, let file = client.loginFile {
                 warnings.append(
                     "\(file) has no section \(client.loginSection) with username and password. "
@@ -61,16 +62,6 @@ struct ConnectionSettings {
             guard path == nil else { throw CommandFailure("\(error)", exitCode: 64) }
             warnings.append("\(error). The shell does not log in.")
         }
-    }
-
-    private static func login(
-        _ client: ClientConfiguration, in fileSystem: any FileSystem
-    ) throws(ConfigurationProblem) -> ZooKeeperClient.Login? {
-        guard let file = client.loginFile, client.logsIn else { return nil }
-        let text = try content(of: file, in: fileSystem)
-        let logins = try LoginFile(text, file: file, properties: client.properties)
-        return try logins.credentials(of: client.loginSection, file: file)
-            .map { ZooKeeperClient.Login(user: $0.user, password: $0.password) }
     }
 
     private static func content(

@@ -148,7 +148,9 @@ package enum Shell {
                 isPersistent: options.waitsForConnection)
         } catch {
             await shell.close()
-            if error.code == .authFailed { throw .refusedLogin }
+            if error.code == .authFailed {
+                throw error.cause.map { .failedKerberos($0) } ?? .refusedLogin
+            }
             guard error.code == .connectionLoss else { throw CommandFailure(error) }
             if let server = await shell.findTLS(shell.servers) {
                 throw .encrypted(server)

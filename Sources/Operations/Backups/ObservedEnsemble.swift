@@ -35,6 +35,7 @@ package struct ObservedEnsemble: Equatable, Sendable {
         "jute.maxbuffer", "jute.maxbuffer.extrasize", "sslQuorum", "portUnification",
         "sslQuorumReloadCertFiles", "java.security.auth.login.config", "digest.enabled",
         "aviary.ensemble", "observerMasterPort", "snapshot.compression.method",
+        "java.security.krb5.conf",
     ]
 
     private static func isShared(_ key: String) -> Bool {
@@ -53,7 +54,7 @@ package struct ObservedEnsemble: Equatable, Sendable {
     /// Lets the observer run in a container beside this server, with the files that its settings name.
     package mutating func run(beside server: ServerFolder) throws {
         var container = NetworkContainer(beside: server)
-        container.files = try MountedFiles.paths(
+        container.files = try MountedFiles.pathsWithKeytabs(
             settings.filter { ObservedEnsemble.isShared($0.key) })
         self.container = container
     }

@@ -100,7 +100,10 @@ extension LauncherError {
         case .noAuth:
             self.init(
                 "the ACL of\(path) does not allow this. Name a user who may: --credential FILE")
-        case .authFailed: self.init("the servers refuse the user of --credential, or the login")
+        case .authFailed:
+            self.init(
+                error.cause.map { "the Kerberos login failed: \($0)" }
+                    ?? "the servers refuse the user of --credential, or the login")
         case .noNode: self.init("there is no znode\(path)")
         case .quotaExceeded: self.init("the quota of\(path) is exceeded")
         default: self.init(error.description)

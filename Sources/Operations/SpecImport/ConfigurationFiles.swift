@@ -69,7 +69,19 @@ private struct ConfigurationReader {
             file.membership = try membership(in: dynamic)
         }
         file.id = try id(configuration.dataDirectory)
+        // The last entry counts, and zoo.cfg takes precedence.
+        file.configuration.entries.insert(contentsOf: loginSettings, at: 0)
         return file
+    }
+
+    /// The settings for logins in the scripts beside the zoo.cfg, where Apache ZooKeeper needs them.
+    private var loginSettings: [PropertiesFile.Entry] {
+        var environment = ServerEnvironment()
+        for name in ServerEnvironment.scripts {
+            guard let script = try? text(of: "\(folder)/\(name)") else { continue }
+            _ = environment.source(script, file: name)
+        }
+        return environment.loginSettings
     }
 
     /// Reads the dynamic file from its path; if the files were copied, from the folder of the

@@ -200,8 +200,7 @@ package final class EnsembleTakeover {
             note(
                 """
                 aviary: these files are copies, so the logins and the options of Java on their hosts \
-                were not checked. Aviary does not start if they use Kerberos. Add --services to \
-                check them
+                were not checked. Kerberos needs MIT's library there. Add --services to check them
                 """)
         }
     }

@@ -114,6 +114,17 @@ package struct ServerEnvironment: Equatable, Sendable {
         return properties
     }
 
+    /// The options that name the JAAS file and krb5.conf, or decide the ids of logins, as keys of zoo.cfg.
+    package var loginSettings: [PropertiesFile.Entry] {
+        let keys =
+            ConfigurationKey.ofKerberos.map(\.name) + [
+                "java.security.auth.login.config", "sasl.serverconfig",
+            ]
+        return JavaOptions.read(javaFlags).settings.filter {
+            keys.contains($0.key) || $0.key.hasPrefix("authProvider.")
+        }
+    }
+
     /// Returns warnings about settings without effect, except properties that a file was `using`.
     package func notes(using used: Set<String> = []) -> [ConfigurationProblem] {
         guard !isExplained else { return [] }

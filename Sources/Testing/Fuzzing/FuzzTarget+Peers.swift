@@ -106,7 +106,7 @@ private enum PeerLogins {
     static func outcome(_ actions: [PeerLoginAction]) -> Int {
         actions.reduce(actions.count) { hash, action in
             switch action {
-            case .send(let bytes): hash &* 31 &+ bytes.count
+            case .send(let bytes), .check(let bytes): hash &* 31 &+ bytes.count
             case .goOn(let bytes): hash &* 31 &+ (bytes.isEmpty ? 1 : 2)
             case .refuse(let reason): hash &* 31 &+ reason.utf8.count &* 1000
             }

@@ -35,6 +35,9 @@ struct Transcript {
 
     mutating func start() { note(machine.start(now: now)) }
     mutating func dialed() { note(machine.dialed(attempt, now: now)) }
+    mutating func stepped(_ step: KerberosStep) {
+        note(machine.kerberosStepped(step, attempt, now: now))
+    }
     mutating func lost() { note(machine.connectionLost(attempt, now: now)) }
     mutating func foundQuorum(at server: String) {
         let address = ServerAddress(host: server, port: 2181)
@@ -113,6 +116,7 @@ struct Transcript {
         case .lookUp(let service): "look up \(service)"
         case .ask(let address, _): "ask \(address.host)"
         case .send(let frame): "send \(describe(frame))"
+        case .kerberos(let token, _): token.map { "check \($0)" } ?? "get ticket"
         case .hangUp: "hang up"
         case .completed(let id, let reply):
             "complete \(id.rawValue) \(reply.error.text)"

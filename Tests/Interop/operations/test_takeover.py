@@ -205,7 +205,7 @@ def test_mistakes_are_named_before_a_server_stops(tmp_path, make_ensemble, start
     # Its address is the only one without an answer.
     refuse(1, "server 2", other.addresses)
     login = tmp_path / "jaas.conf"
-    login.write_text("Server { com.sun.security.auth.module.Krb5LoginModule required; };\n")
+    login.write_text("Server { com.sun.security.auth.module.LdapLoginModule required; };\n")
     ensemble[2].cfg.with_name("java.env").write_text(f'export SERVER_JVMFLAGS="-Djava.security.auth.login.config={login}"\n')
     code, _, err = aviary("takeover", *(server.cfg for server in ensemble), "--plan")
     assert code == 65 and "DigestLoginModule" in err and "Nothing was changed" in err, err

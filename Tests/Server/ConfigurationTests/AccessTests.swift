@@ -68,7 +68,7 @@ func `requirements that no client could meet are refused`(_ lines: [String]) {
             org.apache.zookeeper.server.auth.DigestLoginModule required
             username="bob" password="a\\"b";
         };
-        Kerberos { com.sun.security.auth.module.Krb5LoginModule required; };
+        LDAP { com.sun.security.auth.module.LdapLoginModule required; };
         """
     let file = try LoginFile(text, file: "jaas")
     #expect(
@@ -76,7 +76,7 @@ func `requirements that no client could meet are refused`(_ lines: [String]) {
     #expect(try file.users(of: "None", file: "jaas") == nil)
     #expect(file.sections["Client"]?.first?.options.last?.value == "a\"b")
     let problem = #expect(throws: ConfigurationProblem.self) {
-        try file.users(of: "Kerberos", file: "jaas")
+        try file.users(of: "LDAP", file: "jaas")
     }
     for module in ["DigestLoginModule", "PlainLoginModule", "ScramLoginModule"] {
         #expect(problem?.message.contains(module) ?? false)

@@ -37,13 +37,13 @@ func `each of the three keys needs those before it`(_ lines: [String]) {
             org.apache.zookeeper.server.auth.DigestLoginModule required
             username="zk" password="s";
         };
-        Kerberos { com.sun.security.auth.module.Krb5LoginModule required username="a" password="b"; };
+        LDAP { com.sun.security.auth.module.LdapLoginModule required username="a" password="b"; };
         """, file: "jaas")
     let found = try #require(try file.credentials(of: "QuorumLearner", file: "jaas"))
     #expect(found == ("zk", "s"))
     #expect(try file.credentials(of: "QuorumServer", file: "jaas") == nil)
     #expect(try file.credentials(of: "Nobody", file: "jaas") == nil)
     #expect(throws: ConfigurationProblem.self) {
-        try file.credentials(of: "Kerberos", file: "jaas")
+        try file.credentials(of: "LDAP", file: "jaas")
     }
 }

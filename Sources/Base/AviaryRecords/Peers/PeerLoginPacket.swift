@@ -15,8 +15,8 @@ public struct PeerLoginPacket: Equatable, Sendable {
     ///
     /// No other first message of a server begins with them.
     public static let magic: Int64 = 0x5f24_3501_3501_edcc
-    /// The longest token in bytes; a step of a login needs far less.
-    public static let tokenSizeMax = 4096
+    /// The longest token in bytes.
+    public static let tokenSizeMax = KerberosStep.tokenSizeMax
 
     /// The progress of the login.
     public var status: Status

@@ -10,14 +10,18 @@ extension SessionMachine {
     private static let realm = "zk-sasl-md5"
     private static let uri = "zookeeper/zk-sasl-md5"
 
-    /// Asks the server for its challenge.
+    /// Asks the server for its challenge, or the driver for a Kerberos ticket.
     mutating func beginLogin(now: Int64, _ effects: inout [SessionEffect]) {
         phase = .loggingIn(deadline: now + dialPatience)
+        guard settings.login?.kerberos == nil else {
+            kerberosWait = .ticket
+            return effects.append(.kerberos(nil, attempt))
+        }
         loginAnswer = nil
         sendLoginToken([], now: now, &effects)
     }
 
-    private mutating func sendLoginToken(
+    mutating func sendLoginToken(
         _ token: [UInt8], now: Int64, _ effects: inout [SessionEffect]
     ) {
         var writer = JuteWriter()
@@ -37,6 +41,10 @@ extension SessionMachine {
         var reader = JuteReader(bytes)
         let header = try ReplyHeader(from: &reader)
         guard header.xid == loginXid else { throw .invalidValue }
+        guard kerberosWait == nil else {
+            let token = header.error == .ok ? try reader.readBuffer() : nil
+            return try receivedKerberosReply(header.error, token, now: now, &effects)
+        }
         guard header.error == .ok, let token = try reader.readBuffer(), let login = settings.login
         else { return end(.authFailed, &effects) }
         if let loginAnswer {

@@ -127,6 +127,9 @@ package struct SessionMachine: Sendable {
     /// The xid of the last step of the login, and the client's answer to the server's challenge.
     var loginXid = Xid(0)
     var loginAnswer: DigestMD5Answer?
+    /// The progress of the last login with Kerberos, and why it has ended the session.
+    var kerberosWait: KerberosWait?
+    var loginFailure: String?
     var nonces: NonceGenerator
     /// The search for a server with a quorum, while the session is read-only.
     var search = QuorumSearch()

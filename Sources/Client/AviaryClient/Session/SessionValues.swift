@@ -133,6 +133,9 @@ package enum SessionEffect: Equatable, Sendable {
     case lookUp(String)
     /// Ask a server whether it has a quorum, and report `foundQuorum` for this attempt if it has.
     case ask(ServerAddress, AttemptID)
+    /// Answer the server's Kerberos token, or make the first one for nil, and report
+    /// `kerberosStepped` for this attempt.
+    case kerberos([UInt8]?, AttemptID)
     /// Write one frame, including its length, to the connection.
     case send([UInt8])
     /// Close the connection, or stop the attempt to connect.

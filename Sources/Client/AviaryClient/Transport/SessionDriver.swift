@@ -27,6 +27,7 @@ final class SessionDriver: @unchecked Sendable {
     /// The number of the last request; used on all threads.
     private let lastRequest = Atomic<UInt64>(0)
     private let secure: SecureDialing?
+    private var kerberos: KerberosDialing?
     private var machine: SessionMachine
     private var waiters: [RequestID: Waiter] = [:]
     private var watchers: [WatcherID: Registration] = [:]
@@ -52,6 +53,7 @@ final class SessionDriver: @unchecked Sendable {
         self.loop = loop
         self.machine = machine
         self.secure = secure
+        self.kerberos = machine.settings.login?.kerberos.map(KerberosDialing.init)
         self.onEvent = onEvent
         self.onProgress = onProgress
     }
@@ -149,7 +151,10 @@ final class SessionDriver: @unchecked Sendable {
 
     func receivedFrame(_ frame: [UInt8], _ attempt: AttemptID) {
         loop.assertInEventLoop()
-        run(machine.receivedFrame(frame, attempt, now: now))
+        let effects = machine.receivedFrame(frame, attempt, now: now)
+        // Callers whose requests fail now read the reason from the status.
+        if machine.loginFailure != nil { report() }
+        run(effects)
     }
 
     /// Ends the handling of one read: all data that its frames led to is sent in one write.
@@ -190,6 +195,7 @@ final class SessionDriver: @unchecked Sendable {
 
     /// Publishes the state of the session.
     private func report() {
+        let failure = machine.state == .authFailed ? machine.loginFailure : failure
         onProgress(
             SessionStatus(
                 state: machine.state, session: machine.sessionID, server: machine.server,
@@ -203,6 +209,7 @@ final class SessionDriver: @unchecked Sendable {
             case .dial(let address, let attempt): dial(address, attempt)
             case .lookUp(let service): lookUp(service)
             case .ask(let address, let attempt): ask(address, attempt)
+            case .kerberos(let token, let attempt): stepKerberos(token, attempt)
             case .send(let frame):
                 guard let channel else { continue }
                 channel.write(channel.allocator.buffer(bytes: frame), promise: nil)
@@ -256,6 +263,20 @@ final class SessionDriver: @unchecked Sendable {
                 report()
                 perform(effects)
             }
+    }
+
+    private func stepKerberos(_ token: [UInt8]?, _ attempt: AttemptID) {
+        if token == nil { failure = "the KDC does not answer" }
+        kerberos?.step(token, at: machine.server?.host ?? "") { [self] step in
+            loop.execute { [self] in
+                if attempt == machine.attempt {
+                    failure = if case .unavailable(let reason) = step { reason } else { nil }
+                }
+                let effects = machine.kerberosStepped(step, attempt, now: now)
+                report()
+                perform(effects)
+            }
+        }
     }
 
     /// Connects to a server, and reports the result.
@@ -331,8 +352,9 @@ final class SessionDriver: @unchecked Sendable {
     private func deadlineCame() {
         deadline = nil
         deadlineAt = nil
+        let awaitedTicket = machine.awaitsTicket
         let effects = machine.hitDeadline(now: now)
-        if effects.contains(.hangUp) { failure = "the server does not answer" }
+        if effects.contains(.hangUp), !awaitedTicket { failure = "the server does not answer" }
         report()
         perform(effects)
     }

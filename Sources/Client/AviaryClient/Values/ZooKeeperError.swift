@@ -28,7 +28,7 @@ public struct ZooKeeperError: Error, Equatable, Sendable {
     /// This is true if the request was sent, and its answer did not arrive or could not be read.
     /// Otherwise the request has changed nothing.
     public var mayHaveBeenPerformed: Bool
-    /// Why no server could be reached, if that is the reason.
+    /// Why no server could be reached, or why a login with Kerberos failed, if that is the reason.
     public var cause: String?
 
     /// Creates an error; without a message, the error uses the text of its code.

@@ -42,6 +42,12 @@ extension CommandFailure {
         Next: check username and password in the login file (java.security.auth.login.config).
         """, exitCode: 69)
 
+    /// Returns the failure of a login with Kerberos.
+    static func failedKerberos(_ cause: String) -> CommandFailure {
+        CommandFailure(
+            "KeeperErrorCode = AuthFailed\nThe Kerberos login failed: \(cause)", exitCode: 69)
+    }
+
     /// Returns the failure if no server could be reached, with the next steps.
     ///
     /// `cause`: what happened at the last server.

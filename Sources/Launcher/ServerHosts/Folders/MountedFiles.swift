@@ -11,16 +11,19 @@ package enum MountedFiles {
     package static func paths(_ entries: [ConfigEntry]) throws(LauncherError) -> [String] {
         var paths: [String] = []
         for entry in entries where isFile(entry.key) && !entry.value.isEmpty {
-            let isPath = entry.value.unicodeScalars.allSatisfy { $0.value >= 32 }
-            guard entry.value.hasPrefix("/"), isPath else {
-                throw LauncherError(
-                    .wrong,
-                    "\(entry.key) names a mounted file, so it must be an absolute path that begins "
-                        + "with /: \(JSONValue.string(entry.value).text)")
-            }
+            try requireAbsolute(entry.value, of: entry.key)
             if !paths.contains(entry.value) { paths.append(entry.value) }
         }
         return paths
+    }
+
+    static func requireAbsolute(_ path: String, of key: String) throws(LauncherError) {
+        guard path.hasPrefix("/"), path.unicodeScalars.allSatisfy({ $0.value >= 32 }) else {
+            throw LauncherError(
+                .wrong,
+                "\(key) names a mounted file, so it must be an absolute path that begins "
+                    + "with /: \(JSONValue.string(path).text)")
+        }
     }
 
     /// Returns the paths for one server, whose own keys override those of the ensemble.
@@ -28,11 +31,11 @@ package enum MountedFiles {
         -> [String]
     {
         let own = Set(server.config.map(\.key))
-        return try paths(spec.config.filter { !own.contains($0.key) } + server.config)
+        return try pathsWithKeytabs(spec.config.filter { !own.contains($0.key) } + server.config)
     }
 
     private static func isFile(_ key: String) -> Bool {
-        key == "java.security.auth.login.config"
+        key == "java.security.auth.login.config" || key == "java.security.krb5.conf"
             || (key.hasPrefix("ssl.") || key.hasPrefix("metricsProvider.ssl."))
                 && [".location", ".passwordPath"].contains { key.hasSuffix($0) }
     }

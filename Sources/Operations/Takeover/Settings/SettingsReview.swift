@@ -89,7 +89,7 @@ struct SettingsReview {
         var notes = problems.filter { $0.severity == .warning }.map(\.message)
         if let file = properties["java.security.auth.login.config"]?.string {
             notes.append(
-                "its logins in \(file) were not checked. Aviary does not start if they use Kerberos"
+                "its logins in \(file) were not checked. Kerberos needs MIT's library on its host"
             )
         }
         return (errors.isEmpty ? nil : errors.joined(separator: "\n"), notes)

@@ -16,6 +16,8 @@ package struct AccessConfiguration: Equatable, Sendable {
     package var loginFile: String?
     /// The section of that file for clients of this server (`sasl.serverconfig`); nil is `Server`.
     package var loginSection: String?
+    /// The settings for the sections of that file that use Kerberos.
+    package var kerberos = KerberosConfiguration()
     /// The SASL users with all permissions (`superUser`).
     package var superUsers: [String] = []
     /// The subject of the certificate whose owner has all permissions

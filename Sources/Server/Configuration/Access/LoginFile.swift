@@ -6,7 +6,7 @@
 ///         user_bob="${bob.password}";
 ///     };
 ///
-/// Modules with users and passwords are supported, for DIGEST-MD5. All others need Kerberos.
+/// Modules with users and passwords are for DIGEST-MD5. `KerberosSection.swift` reads the one for Kerberos.
 package struct LoginFile: Equatable, Sendable {
     /// A login module in a section, up to the next semicolon.
     package struct Entry: Equatable, Sendable {
@@ -91,9 +91,10 @@ package struct LoginFile: Equatable, Sendable {
         return Entry(module: module, options: options)
     }
 
-    /// Returns the users of a section and their passwords; nil if there is no such section.
+    /// Returns the users of a section and their passwords; nil if there is no such section, or if it
+    /// uses only Kerberos.
     ///
-    /// Throws if the section needs Kerberos.
+    /// Throws if the section has an unknown module.
     package func users(
         of section: String, file: String
     ) throws(ConfigurationProblem) -> [String: String]? {
@@ -108,7 +109,7 @@ package struct LoginFile: Equatable, Sendable {
     /// Returns the user and password with which a section logs in to other servers; nil if it has
     /// none.
     ///
-    /// Throws if the section needs Kerberos.
+    /// Throws if the section has an unknown module.
     package func credentials(
         of section: String, file: String
     ) throws(ConfigurationProblem) -> (user: String, password: String)? {
@@ -122,11 +123,14 @@ package struct LoginFile: Equatable, Sendable {
     private func options(
         of section: String, file: String
     ) throws(ConfigurationProblem) -> [Option]? {
-        guard let entries = sections[section] else { return nil }
+        guard let all = sections[section] else { return nil }
+        let entries = all.filter { $0.module != LoginFile.kerberosModule }
+        guard all.isEmpty || !entries.isEmpty else { return nil }
         for entry in entries where !LoginFile.passwordModules.contains(entry.module) {
             throw ConfigurationProblem(
                 .error,
-                "\(section) uses \(entry.module); only modules with passwords are supported: "
+                "\(section) uses \(entry.module); only these modules are supported: "
+                    + "\(LoginFile.kerberosModule), "
                     + "\(LoginFile.passwordModules.sorted().reversed().joined(separator: ", "))",
                 file: file, line: nil)
         }

@@ -13,6 +13,8 @@ package struct ClientConfiguration: Equatable, Sendable {
     package private(set) var loginSection = "Client"
     /// Whether the client logs in if the file has that section (`sasl.client`).
     package private(set) var logsIn = true
+    /// The settings for a section that uses Kerberos.
+    package private(set) var kerberos = ClientKerberos()
     /// The properties of the process, for the login file.
     package private(set) var properties: [String: String] = [:]
     /// Warnings about settings without effect.
@@ -73,6 +75,7 @@ package struct ClientConfiguration: Equatable, Sendable {
         case "sasl.client": logsIn = isTrue
         case "sasl.clientconfig": loginSection = value
         default:
+            if kerberos.take(key, value) { return true }
             guard !key.hasPrefix("ssl.") || !tls.take(String(key.dropFirst(4)), value) else {
                 return true
             }
@@ -99,9 +102,8 @@ package struct ClientConfiguration: Equatable, Sendable {
     /// Settings for parts of a Java client that do not exist here, and for servers.
     private static let withoutEffect: Set<String> = [
         "clientCnxnSocket", "disableAutoWatchReset", "fips-mode", "jute.maxbuffer", "kinit",
-        "hostProvider.dnsSrvRefreshIntervalSeconds", "request.timeout", "sasl.client.username",
-        "sasl.client.allowReverseDnsLookup", "sasl.client.canonicalize.hostname",
-        "server.principal", "server.realm", "shuffleDnsResponse", "ssl.allowReverseDnsLookup",
+        "hostProvider.dnsSrvRefreshIntervalSeconds", "request.timeout",
+        "sasl.client.allowReverseDnsLookup", "shuffleDnsResponse", "ssl.allowReverseDnsLookup",
         "ssl.authProvider",
         "ssl.clientAuth", "ssl.clientHostnameVerification", "ssl.handshakeDetectionTimeoutMillis",
         "ssl.sslProvider", "sun.security.jgss.native",

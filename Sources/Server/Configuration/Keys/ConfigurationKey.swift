@@ -40,7 +40,7 @@ struct ConfigurationKey: Sendable {
     static let all: [String: ConfigurationKey] = {
         let topics = [
             ofServer, ofStorage, ofEnsemble, ofClients, ofLimits, ofAccess, ofTLS, ofAdministration,
-            ofConsole,
+            ofConsole, ofKerberos,
         ]
         return Dictionary(uniqueKeysWithValues: topics.joined().map { ($0.name, $0) })
     }()

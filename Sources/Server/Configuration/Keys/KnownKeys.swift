@@ -35,7 +35,7 @@ package enum KnownKeys {
         "nio.shutdownTimeout", "observerMaster.sizeLimit", "controllerPort",
         "electionPortBindRetry", "flushDelay", "maxWriteQueuePollTime", "maxBatchSize",
         "observer.election.DelayMs",
-        "requireKerberosConfig", "security.auth_to_local", "test.allowDiscontinuousProposals",
+        "requireKerberosConfig", "jaasLoginRenew", "test.allowDiscontinuousProposals",
         "testingonly.initialZxid", "server.realm", "server.principal",
     ]
 
@@ -75,7 +75,7 @@ package enum KnownKeys {
 
     /// Families without any supported key.
     private static let familiesWithoutCounterpart = [
-        "commitProcessor.", "jvm.pause.", "kerberos.", "jmx.", "quorum.auth.kerberos.",
+        "commitProcessor.", "jvm.pause.", "kerberos.", "jmx.",
         "connection_throttle_", "request_", "pathStats.", "metricsProvider.ssl.",
     ]
 

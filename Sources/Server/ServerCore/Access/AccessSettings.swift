@@ -12,6 +12,8 @@ package struct AccessSettings: Sendable {
     package var providers: Set<AuthenticationProvider> = []
     /// The users that can log in with SASL, and their passwords; nil if there are none.
     package var logins: [String: String]?
+    /// Whether clients can log in with Kerberos.
+    package var acceptsKerberos = false
     /// The SASL users with all permissions (`superUser`).
     package var superUsers: [String] = []
     /// The subject of the certificate whose owner has all permissions.

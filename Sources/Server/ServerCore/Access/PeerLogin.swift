@@ -1,9 +1,9 @@
 import AviaryDigestMD5
 import AviaryJute
-import AviaryRecords
+package import AviaryRecords
 
 // Logins between servers (`quorum.auth.*`). The server that dials proves that it belongs to the
-// ensemble, with SASL DIGEST-MD5 in special packets, before any other data.
+// ensemble, with SASL DIGEST-MD5 or Kerberos in special packets, before any other data.
 
 /// The names in logins between servers.
 enum PeerLoginNames {
@@ -15,6 +15,8 @@ enum PeerLoginNames {
 package enum PeerLoginAction: Equatable, Sendable {
     /// Send these bytes.
     case send([UInt8])
+    /// Let the Kerberos library check this token, and pass its result to `checked`.
+    case check([UInt8])
     /// The login is complete.
     ///
     /// These bytes are the first for the protocol that follows it.
@@ -25,7 +27,7 @@ package enum PeerLoginAction: Equatable, Sendable {
     case refuse(String)
 }
 
-/// The login on the side that dials.
+/// The login with DIGEST-MD5 on the side that dials.
 package struct DialedLogin: Sendable {
     private let user: String
     private let password: String
@@ -88,13 +90,21 @@ package struct AcceptedLogin: Sendable {
     private var greeting: [UInt8] = []
     private var bytes: [UInt8] = []
     private var hasBegun = false
+    private let admission: PeerAdmission?
+    /// Whether the login uses Kerberos; nil before the first token.
+    private var usesKerberos: Bool?
+    private var isChecking = false
     private var exchange = DigestMD5Exchange(
         realm: PeerLoginNames.realm, uri: PeerLoginNames.uri)
 
-    /// Creates a login that admits the `users` with their passwords.
+    /// Creates a login that admits the `users` with their passwords, and with Kerberos by `admission`.
     ///
     /// Other servers are admitted too, unless `isRequired`.
-    package init(users: [String: String], isRequired: Bool, afterGreeting: Bool) {
+    package init(
+        users: [String: String], admission: PeerAdmission? = nil, isRequired: Bool,
+        afterGreeting: Bool
+    ) {
+        self.admission = admission
         self.users = users
         self.isRequired = isRequired
         self.awaitsGreeting = afterGreeting
@@ -106,6 +116,7 @@ package struct AcceptedLogin: Sendable {
     package mutating func received(
         _ more: [UInt8], nonce: () -> [UInt8]
     ) -> [PeerLoginAction] {
+        guard !isChecking else { return failure("its login has steps in the wrong order") }
         bytes += more
         if awaitsGreeting {
             guard takeGreeting() else { return [] }
@@ -129,6 +140,27 @@ package struct AcceptedLogin: Sendable {
         hasBegun ? .refuse("it did not complete its login") : goOnWithout()
     }
 
+    /// Handles the result of `check`.
+    package mutating func checked(_ step: KerberosStep) -> [PeerLoginAction] {
+        isChecking = false
+        switch step {
+        case .send(let token): return [.send(PeerLoginPacket(.underWay, token).encoded)]
+        case .proved(let principal, _):
+            guard admission?.admits(principal) == true else {
+                return failure(
+                    "\(principal) is not the principal of a member; aviary.kerberos.peers admits others"
+                )
+            }
+            return [.send(PeerLoginPacket(.succeeded).encoded), .goOn(greeting + bytes)]
+        case .failed(let reason), .unavailable(let reason):
+            return failure("its Kerberos login failed: \(reason)")
+        }
+    }
+
+    private func failure(_ reason: String) -> [PeerLoginAction] {
+        [.send(PeerLoginPacket(.failed).encoded), .refuse(reason)]
+    }
+
     /// Reads the greeting.
     ///
     /// Returns true if it is complete, or if the bytes cannot be a greeting.
@@ -150,24 +182,31 @@ package struct AcceptedLogin: Sendable {
     }
 
     private mutating func step(_ nonce: () -> [UInt8]) -> [PeerLoginAction] {
-        let failure = PeerLoginAction.send(PeerLoginPacket(.failed).encoded)
         let packet: PeerLoginPacket
         do {
             guard let complete = try PeerLoginPacket.take(from: &bytes) else { return [] }
             packet = complete
         } catch {
-            return [failure, .refuse("its login cannot be read")]
+            return failure("its login cannot be read")
+        }
+        usesKerberos = usesKerberos ?? KerberosStep.isOpening(packet.token)
+        if usesKerberos == true, packet.status == .underWay {
+            guard admission != nil else {
+                return failure("its login uses Kerberos, and this server has no keytab for that")
+            }
+            isChecking = true
+            return [.check(packet.token)]
         }
         guard packet.status == .underWay,
             let success = try? exchange.received(packet.token, logins: users, nonce: nonce)
-        else { return [failure, .refuse("its login failed")] }
+        else { return failure("its login failed") }
         guard let user = success.user else {
             return [.send(PeerLoginPacket(.underWay, success.token).encoded)]
         }
         // A server may not act for another user.
         let authorization = DigestMD5Directives(packet.token)?["authzid"]
         guard authorization ?? user.bytes == user.bytes else {
-            return [failure, .refuse("its login failed")]
+            return failure("its login failed")
         }
         return [
             .send(PeerLoginPacket(.succeeded, success.token).encoded), .goOn(greeting + bytes),

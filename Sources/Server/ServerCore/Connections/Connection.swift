@@ -87,8 +87,9 @@ final class Connection {
     /// The tracked session; only on a leader and on a standalone server, or if it is local.
     var tracked: TrackedSession?
     var credentials: [Identity]
-    /// The state of a SASL login; nil before the first token.
+    /// The state of a login with DIGEST-MD5; nil before the first token.
     var login: DigestMD5Exchange?
+    var kerberos = KerberosProgress.notBegun
     var outstanding = Deque<Outstanding>()
     var output = JuteWriter(capacity: 512)
     /// Whether the session is local: only this server knows it.

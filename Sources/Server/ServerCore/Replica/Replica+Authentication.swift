@@ -75,35 +75,47 @@ extension Replica {
     func receivedLoginToken(
         _ xid: Xid, _ reader: inout JuteReader, _ connection: Connection
     ) {
+        let token = try? reader.readBuffer()
+        if isForKerberos(token ?? [], connection) {
+            return receivedKerberosToken(xid, token ?? [], connection)
+        }
         var exchange = connection.login ?? DigestMD5Exchange()
         defer { connection.login = exchange }
         do {
-            guard let token = try? reader.readBuffer() else { throw DigestMD5Exchange.Failure() }
+            guard let token else { throw DigestMD5Exchange.Failure() }
             guard let logins = settings.access.logins else {
                 return answerLogin(xid, .ok, nil, connection)
             }
             let success = try exchange.received(token, logins: logins) { nonces.next() }
-            if let user = success.user {
-                var added = [Identity(scheme: "sasl", id: user)]
-                if settings.access.superUsers.contains(where: { ByteString($0) == user }) {
-                    added.append(Identity(scheme: "super", id: ""))
-                }
-                guard adopt(added, connection) else { throw DigestMD5Exchange.Failure() }
+            if let user = success.user, !adoptLogin(user, connection) {
+                throw DigestMD5Exchange.Failure()
             }
             answerLogin(xid, .ok, success.token, connection)
         } catch {
-            statistics.authenticationFailures += 1
-            if settings.access.allowsFailedLogins, !access.requiresLogin {
-                return answerLogin(xid, .ok, nil, connection)
-            }
-            answerLogin(
-                xid, access.requiresLogin ? .sessionClosedRequireAuth : .authFailed, nil,
-                connection)
-            close(connection)
+            failLogin(xid, connection)
         }
     }
 
-    private func answerLogin(
+    /// Gives the connection the rights of a user; returns false if it has too many identities.
+    func adoptLogin(_ user: ByteString, _ connection: Connection) -> Bool {
+        var added = [Identity(scheme: "sasl", id: user)]
+        if settings.access.superUsers.contains(where: { ByteString($0) == user }) {
+            added.append(Identity(scheme: "super", id: ""))
+        }
+        return adopt(added, connection)
+    }
+
+    func failLogin(_ xid: Xid, _ connection: Connection) {
+        statistics.authenticationFailures += 1
+        if settings.access.allowsFailedLogins, !access.requiresLogin {
+            return answerLogin(xid, .ok, nil, connection)
+        }
+        answerLogin(
+            xid, access.requiresLogin ? .sessionClosedRequireAuth : .authFailed, nil, connection)
+        close(connection)
+    }
+
+    func answerLogin(
         _ xid: Xid, _ code: ErrorCode, _ token: [UInt8]?, _ connection: Connection
     ) {
         let start = connection.output.beginReply(xid, zxid: .zero, code)

@@ -99,6 +99,7 @@ extension Replica {
 
     func resume(_ connection: Connection) {
         guard connection.isPaused else { return }
+        if case .checking = connection.kerberos { return }
         connection.isPaused = false
         emit(.resumeReading(connection.id))
     }

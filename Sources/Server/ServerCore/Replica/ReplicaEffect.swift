@@ -15,6 +15,9 @@ package enum ReplicaEffect: Equatable, Sendable {
     case pauseReading(ConnectionID)
     /// Pass the unconsumed bytes again, and continue reading.
     case resumeReading(ConnectionID)
+    /// Check the next token of a client's login without blocking the event loop, and report
+    /// `kerberosChecked`.
+    case checkKerberosToken(ConnectionID, [UInt8])
 
     /// Connect to a peer's election port, and report the outcome for this link.
     case electionDial(LinkID, Endpoint)

@@ -103,6 +103,7 @@ final class RunningServer {
         disk.loneWrites.hasOthers = !files.configuration.isStandalone
         host.disk = disk
         host.control = control
+        host.kerberos = files.openedKerberos
         if files.configuration.recordsClients {
             host.clientRecorder = ClientRecorder(
                 ClientRecordFile(in: directories.data, of: fileSystem), loop: loop,
@@ -216,6 +217,7 @@ final class RunningServer {
             ) { level, text in serverLog.write(level, text) }
         }
         links.changed(to: files.membership)
+        host.kerberos?.keepTickets(of: files.server, host)
         // A guest has the highest id, so it dials all others.
         if guest == nil { links.start() }
     }

@@ -25,6 +25,10 @@ extension ServerFiles {
             let listed = try LoginFile(text, file: file, properties: properties)
             usedProperties = listed.usedProperties
             logins = try listed.users(of: section, file: file)
+            if let keys = try listed.kerberos(of: section, accepts: true, file: file) {
+                kerberos.clients = (keys, try KerberosNames(access.kerberos, file: path))
+                return []
+            }
         } catch {
             return [error]
         }
@@ -33,8 +37,7 @@ extension ServerFiles {
         return problem("there is no section \(section) in \(file): no client can log in", .warning)
     }
 
-    /// Reads the logins between servers: the servers that may dial this one, and its own user and
-    /// password.
+    /// Reads the logins between servers: the servers that may dial this one, and its own login.
     mutating func readPeerLogins(in fileSystem: any FileSystem) -> [ConfigurationProblem] {
         let wanted = configuration.quorumLogin
         func problem(_ message: String) -> [ConfigurationProblem] {
@@ -49,16 +52,26 @@ extension ServerFiles {
             guard let text = try ServerFiles.content(of: AbsolutePath.of(file), in: fileSystem)
             else { return [] }
             let logins = try LoginFile(text, file: file, properties: properties)
-            guard let users = try logins.users(of: wanted.serverSection, file: file) else {
+            kerberos.peers = try logins.kerberos(
+                of: wanted.serverSection, accepts: true, file: file)
+            kerberos.own = try logins.kerberos(
+                of: wanted.learnerSection, accepts: false, file: file)
+            if kerberos.own != nil, configuration.access.kerberos.canonicalizesHosts {
+                return problem(
+                    "kerberos.canonicalizeHostNames=true is not supported: write the hosts of the "
+                        + "principals into the server lines, and remove this key")
+            }
+            let users = try logins.users(of: wanted.serverSection, file: file) ?? [:]
+            guard logins.sections[wanted.serverSection] != nil else {
                 return problem("there is no section \(wanted.serverSection) in \(file)")
             }
-            if wanted.isDemanded, users.isEmpty {
+            if wanted.isDemanded, users.isEmpty, kerberos.peers == nil {
                 return problem(
                     "the section \(wanted.serverSection) in \(file) has no user_NAME=\"PASSWORD\", "
                         + "but quorum.auth.serverRequireSasl needs one")
             }
             let own = try logins.credentials(of: wanted.learnerSection, file: file)
-            if wanted.logsIn, own == nil {
+            if wanted.logsIn, own == nil, kerberos.own == nil {
                 return problem(
                     "there is no section \(wanted.learnerSection) in \(file) with username and "
                         + "password")

@@ -23,6 +23,9 @@ struct ServerFiles {
     var logins: [String: String]?
     /// The logins between servers; nil if they do not log in.
     var peerLogins: PeerLogins?
+    var kerberos = KerberosSections()
+    /// The keys and tickets of these sections, once the server starts.
+    var openedKerberos: ServerKerberos? { didSet { peerLogins?.kerberos = openedKerberos } }
     /// The properties that a Java process would have, for values such as `${name}`.
     var properties: [String: String] = [:]
     /// The properties that the login file uses.

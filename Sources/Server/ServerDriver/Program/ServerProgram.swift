@@ -36,7 +36,7 @@ package enum ServerProgram {
             log.copy?.finish()
         }
         let fileSystem = POSIXFileSystem()
-        let files: ServerFiles
+        var files: ServerFiles
         var environment = ServerProcess.serverEnvironment()
         environment.isExplained = isEnvironmentExplained
         switch ServerFiles.read(configurationPath, in: fileSystem, environment: environment) {
@@ -46,6 +46,12 @@ package enum ServerProgram {
             return 2
         }
         for warning in files.warnings { complain(String(describing: warning), .warning, log) }
+        // A guest opens no port, so its host needs only the keytab with which it dials.
+        if guest != nil { files.kerberos = KerberosSections(own: files.kerberos.own) }
+        do { files.openedKerberos = try files.openKerberos(in: fileSystem) } catch {
+            complain(error.description, .error, log)
+            return 2
+        }
         let directories = DataDirectories(
             data: files.configuration.dataDirectory, dataLog: files.configuration.logDirectory)
         let lock: DirectoryLock
@@ -89,7 +95,9 @@ package enum ServerProgram {
             environment: javaFlags.map { ServerEnvironment(javaFlags: $0) }
                 ?? ServerProcess.serverEnvironment())
         switch read {
-        case .success(let files): return (nil, files.warnings.map(\.description))
+        case .success(let files):
+            do { try files.checkKerberos(in: fileSystem) } catch { return (error.description, []) }
+            return (nil, files.warnings.map(\.description))
         case .failure(let problems):
             let errors = problems.all.filter { $0.severity == .error }
             return (errors.map(\.description).joined(separator: "\n"), [])

@@ -1,7 +1,9 @@
+import AviaryKerberos
+import AviaryRecords
 import NIOCore
 import ServerCore
 
-/// The users and passwords for logins between servers.
+/// The passwords and keys for logins between servers.
 struct PeerLogins {
     /// The users that may dial this server, and their passwords.
     let users: [String: String]
@@ -12,27 +14,44 @@ struct PeerLogins {
     let own: (user: String, password: String)?
     /// The time limit of a login.
     let patience: TimeAmount
+    /// The keys and tickets; nil if the server does not use Kerberos.
+    var kerberos: ServerKerberos?
 
     /// Adds the login to an accepted connection, after TLS.
     func accepted(
-        _ channel: any Channel, _ port: PeerPort, refused: @escaping (String) -> Void
+        _ channel: any Channel, _ port: PeerPort, members: Membership?,
+        refused: @escaping (String) -> Void
     ) throws {
+        var admission = kerberos?.peers?.admission
+        admission?.hosts = members?.members.flatMap(\.quorumEndpoints).map(\.host.description) ?? []
         let login = AcceptedLogin(
-            users: users, isRequired: isDemanded, afterGreeting: port == .election)
+            users: users, admission: admission, isRequired: isDemanded,
+            afterGreeting: port == .election)
         try channel.pipeline.syncOperations.addHandler(
-            AcceptedLoginHandler(login, patience: patience, refused: refused))
+            AcceptedLoginHandler(login, kerberos, patience: patience, refused: refused))
     }
 
     /// Adds the login to a dialed connection, after TLS.
     func dialed(
-        _ channel: any Channel, _ port: PeerPort, refused: @escaping (String) -> Void
+        _ channel: any Channel, _ port: PeerPort, at endpoint: Endpoint,
+        refused: @escaping (String) -> Void
     ) throws {
-        guard let own else { return }
-        let login = DialedLogin(
-            user: own.user, password: own.password, cnonce: PeerLogins.nonce())
+        guard let login = mechanism(at: endpoint) else { return }
         try channel.pipeline.syncOperations.addHandler(
-            DialedLoginHandler(
-                login, greetsFirst: port == .election, patience: patience, refused: refused))
+            DialedLoginHandler(login, greetsFirst: port == .election, patience: patience) {
+                if let kerberos { kerberos.tickets?.doubt(kerberos.service(at: endpoint)) }
+                refused($0)
+            })
+    }
+
+    private func mechanism(at endpoint: Endpoint) -> DialedMechanism? {
+        if let kerberos, let tickets = kerberos.tickets {
+            let initiator = KerberosInitiator(tickets, kerberos.service(at: endpoint))
+            return .kerberos(DialedKerberos(initiator, kerberos.gate))
+        }
+        return own.map {
+            .digest(DialedLogin(user: $0.user, password: $0.password, cnonce: PeerLogins.nonce()))
+        }
     }
 
     /// Returns letters and digits that cannot be predicted.
@@ -51,12 +70,13 @@ final class DialedLoginHandler: ChannelDuplexHandler {
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    private var login: DialedLogin
+    private var login: DialedMechanism
     private let greetsFirst: Bool
     private let patience: TimeAmount
     private let refused: (String) -> Void
     private var hasBegun = false
     private var isOver = false
+    private var isClosing = false
     private var limit: Scheduled<Void>?
     /// Output that waits for the end of the login.
     ///
@@ -64,7 +84,7 @@ final class DialedLoginHandler: ChannelDuplexHandler {
     private var waiting: [(bytes: ByteBuffer, promise: EventLoopPromise<Void>?)] = []
 
     init(
-        _ login: DialedLogin, greetsFirst: Bool, patience: TimeAmount,
+        _ login: DialedMechanism, greetsFirst: Bool, patience: TimeAmount,
         refused: @escaping (String) -> Void
     ) {
         self.login = login
@@ -80,12 +100,20 @@ final class DialedLoginHandler: ChannelDuplexHandler {
 
     private func begin(_ context: ChannelHandlerContext) {
         hasBegun = true
-        send(login.opening, context)
+        switch login {
+        case .digest(let login): send(login.opening, context)
+        case .kerberos: stepKerberos(nil, context)
+        }
         let both = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         limit = context.eventLoop.scheduleTask(in: patience) {
             let (handler, context) = both.value
             handler.perform(handler.login.receivedNoMore(), context)
         }
+    }
+
+    private func stepKerberos(_ token: [UInt8]?, _ context: ChannelHandlerContext) {
+        guard case .kerberos(let kerberos) = login else { return }
+        kerberos.step(token, on: context.eventLoop) { self.perform($0, context) }
     }
 
     private func send(_ bytes: [UInt8], _ context: ChannelHandlerContext) {
@@ -113,9 +141,12 @@ final class DialedLoginHandler: ChannelDuplexHandler {
     }
 
     private func perform(_ action: PeerLoginAction, _ context: ChannelHandlerContext) {
+        guard !isClosing else { return }
         switch action {
         case .send(let bytes): send(bytes, context)
+        case .check(let token): stepKerberos(token, context)
         case .refuse(let reason):
+            isClosing = true
             limit?.cancel()
             refused(reason)
             context.close(promise: nil)
@@ -132,6 +163,7 @@ final class DialedLoginHandler: ChannelDuplexHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
+        isClosing = true
         limit?.cancel()
         for each in waiting { each.promise?.fail(ChannelError.ioOnClosedChannel) }
         waiting = []
@@ -150,8 +182,16 @@ final class AcceptedLoginHandler: ChannelInboundHandler {
     private let refused: (String) -> Void
     private var limit: Scheduled<Void>?
     private var isOver = false
+    private var isRefused = false
+    private let gate: KerberosGate?
+    private let exchange: KerberosAcceptor.Exchange?
 
-    init(_ login: AcceptedLogin, patience: TimeAmount, refused: @escaping (String) -> Void) {
+    init(
+        _ login: AcceptedLogin, _ kerberos: ServerKerberos?, patience: TimeAmount,
+        refused: @escaping (String) -> Void
+    ) {
+        self.gate = kerberos?.gate
+        self.exchange = kerberos?.peers.map { KerberosAcceptor.Exchange($0.acceptor) }
         self.login = login
         self.patience = patience
         self.refused = refused
@@ -167,6 +207,8 @@ final class AcceptedLoginHandler: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        // With TLS, a connection does not close at once.
+        guard !isRefused else { return }
         guard !isOver else { return context.fireChannelRead(data) }
         let bytes = Array(unwrapInboundIn(data).readableBytesView)
         perform(login.received(bytes) { PeerLogins.nonce() }, context)
@@ -177,8 +219,14 @@ final class AcceptedLoginHandler: ChannelInboundHandler {
             switch action {
             case .send(let bytes):
                 context.writeAndFlush(wrapOutboundOut(ByteBuffer(bytes: bytes)), promise: nil)
+            case .check(let token):
+                let done = gate?.passing(to: context.eventLoop) { [self] in
+                    perform(login.checked($0), context)
+                }
+                if let done { exchange?.check(token, done) }
             case .refuse(let reason):
                 over()
+                isRefused = true
                 refused(reason)
                 context.close(promise: nil)
             case .goOn(let rest):

@@ -143,7 +143,7 @@ final class PeerTransport {
             try security?.accepted(channel, from: hosts.all, refusal)
             let place = channel.remoteAddress?.text ?? "somewhere"
             let source = channel.remoteAddress?.host ?? place
-            try logins?.accepted(channel, port) { [host] in
+            try logins?.accepted(channel, port, members: members) { [host] in
                 host.warn("login", from: "\(source) \($0)", "a server dialed from \(place): \($0)")
             }
         } catch {
@@ -213,7 +213,7 @@ final class PeerTransport {
                 do {
                     let (security, logins, host) = security.value
                     try security?.dialed(channel, endpoint, refusal)
-                    try logins?.dialed(channel, port) {
+                    try logins?.dialed(channel, port, at: endpoint) {
                         let line = "dialed the server at \(endpoint): \($0)"
                         host.warn("own login", from: line, line)
                     }

@@ -34,6 +34,8 @@ final class ReplicaHost {
     var spanSender: SpanSender?
     /// The connections between servers; nil on a standalone server.
     var links: PeerTransport?
+    /// The keys and tickets; nil if the server does not use Kerberos.
+    var kerberos: ServerKerberos?
     let serverLog: ServerLog
     /// The program around this server; nil if there is none.
     var control: ServerControl?
@@ -64,6 +66,7 @@ final class ReplicaHost {
     /// The connections that close now no longer matter.
     func stop() throws(StorageError) {
         isStopped = true
+        kerberos?.gate.close()
         deadline?.task.cancel()
         deadline = nil
         for (_, result) in downloads { result.fail(EventLoopError.shutdown) }
@@ -131,6 +134,7 @@ final class ReplicaHost {
 
     func disconnected(_ id: ConnectionID) {
         guard clients.removeValue(forKey: id) != nil else { return }
+        kerberos?.clients?.forget(id)
         replica.clientClosed(id, Clock.now())
         perform()
     }
@@ -221,7 +225,11 @@ final class ReplicaHost {
 
     private func perform(_ effect: ReplicaEffect) {
         switch effect {
-        case .closeClient(let id): clients.removeValue(forKey: id)?.closeAfterOutput()
+        case .closeClient(let id):
+            kerberos?.clients?.forget(id)
+            clients.removeValue(forKey: id)?.closeAfterOutput()
+        case .checkKerberosToken(let id, let token):
+            if clients[id] != nil { kerberos?.clients?.check(token, of: id, self) }
         case .pauseReading(let id): clients[id]?.pause()
         case .resumeReading(let id): clients[id]?.resume()
         case .electionDial(let link, let endpoint): links?.dial(link, endpoint, .election)
