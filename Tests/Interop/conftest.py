@@ -24,6 +24,7 @@ from harness.budget import budget  # noqa: E402
 from harness.cluster import cluster, module_cluster  # noqa: E402, F401
 from harness.ensemble import Ensemble  # noqa: E402
 from harness.image import module_engine  # noqa: E402, F401
+from harness.realm import realm  # noqa: E402, F401
 from harness.releases import release  # noqa: E402, F401
 from harness.server import Server  # noqa: E402
 from harness.services import machine  # noqa: E402, F401

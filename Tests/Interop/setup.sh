@@ -18,6 +18,8 @@ selenium=4.50.0
 axe=0.1.8
 # For kazoo's own tests: a later pyOpenSSL cannot make their certificates.
 openssl=26.1.0
+# Kazoo's binding of GSSAPI.
+kerberos=1.3.1
 # Its waits must succeed with the image.
 testcontainers=4.15.0
 # The format of spans, with its parser.
@@ -46,6 +48,10 @@ system_packages() {
     [ -e /usr/share/java/jackson-databind.jar ] || missing+=(libjackson2-databind-java)
     command -v prometheus >/dev/null || missing+=(prometheus)
     command -v openssl >/dev/null || missing+=(openssl)
+    # A KDC with its tools, and the headers with which pip builds the module kerberos.
+    [ -e /usr/sbin/krb5kdc ] && [ -e /usr/sbin/kadmin.local ] || missing+=(krb5-kdc krb5-admin-server krb5-user)
+    command -v krb5-config >/dev/null || missing+=(libkrb5-dev)
+    command -v python3-config >/dev/null || missing+=(python3-dev)
     # For commands in the user manual.
     command -v curl >/dev/null || missing+=(curl)
     # The hosts of `runtime: ssh` are namespaces with a server each.
@@ -74,7 +80,7 @@ system_packages() {
 virtual_environment() {
     local wanted=("kazoo[test,sasl]==$kazoo" "pytest==$pytest" "pytest-xdist==$xdist" "ruff==$ruff"
         "pyOpenSSL==$openssl" "kubernetes-validate==$kubernetes" "opentelemetry-proto==$opentelemetry"
-        "selenium==$selenium" "testcontainers==$testcontainers")
+        "selenium==$selenium" "testcontainers==$testcontainers" "kerberos==$kerberos")
     local checker="axe-playwright-python==$axe"
     local stamp=$tools/venv/made-of
     [ "$(cat "$stamp" 2>/dev/null)" = "${wanted[*]} $checker" ] && return
