@@ -24,7 +24,9 @@ package struct CertificateWatch {
     /// Files that cannot be read are left out: the start of the server reports them.
     package init(_ configuration: ServerConfiguration, in fileSystem: any FileSystem) {
         self.fileSystem = fileSystem
-        if configuration.secureClientPort != nil || configuration.isClientPortUnified {
+        if configuration.secureClientPort != nil || configuration.isClientPortUnified
+            || configuration.plainClients == .refuse
+        {
             stores.append(Store(settings: configuration.tls, prefix: "ssl."))
         }
         let admin = configuration.admin, metrics = configuration.metrics
