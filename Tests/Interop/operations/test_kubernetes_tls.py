@@ -106,6 +106,15 @@ def test_one_value_closes_a_release_and_its_ca_can_be_replaced(cluster: Namespac
         restart_all()
         cluster.client = client
         assert cluster.ask(1, "/precious")["/precious"] == "kept"
+    # Without the API server, a server restarts with the CA of the mounted Secret.
+    address, server = cluster.pods()[1]["status"]["podIP"], int(cluster.run("pgrep", "-x", "kube-apiserver"))
+    cluster.run("kill", "-STOP", server)
+    try:
+        cluster.kill(1)
+        eventually(lambda: cluster.run(*cluster.program("ask.py"), address), 120, "the restarted server", 1)
+    finally:
+        cluster.run("kill", "-CONT", server)
+    eventually(lambda: cluster.starts()[1][1] == 1, 120, "the count of restarts", 0.5)
     cluster.kubectl("patch", "secret", f"{cluster.name}-ca", "-p", '{"data": null}')
     assert "no longer has the CA" in cluster.aviary(0, "tls", "secret", "new", check=False)
     restart_all()
