@@ -144,10 +144,10 @@ let package = Package(
             "Server/ServerProbes",
             [
                 "AviaryClient", "AviaryJute", "AviaryKerberos", "AviaryRecipeMachines",
-                "AviaryRecords", "CChecksum", "Certificates", "Configuration", "ConsolePage",
-                "Crypto", "Formats", "Messages", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
-                "NIOPosix", "NIOSSL", "NIOTLS", "Quorum", "ServerCore", "ServerProbes", "Storage",
-                "SystemCalls",
+                "AviaryRecords", "CChecksum", "Certificates", "ClientLogins", "Configuration",
+                "ConsolePage", "Crypto", "Formats", "Messages", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "Quorum", "ServerCore", "ServerProbes",
+                "Storage", "SystemCalls",
             ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(

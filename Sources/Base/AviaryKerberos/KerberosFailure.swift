@@ -34,8 +34,6 @@ package struct KerberosFailure: Error, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether the KDC does not know the service.
-    var isUnknownService: Bool { number == 7 }
     /// Whether no KDC serves, can be reached or can be found in DNS.
     var isTemporary: Bool { [29, 154, 156, 220].contains(number) }
 

@@ -6,19 +6,16 @@ package struct KerberosService: Hashable, Sendable {
     /// The host that replaces `_HOST`; nil if all hosts have the same principal.
     private let host: String?
     private let canonicalizesHost: Bool
-    /// The principal to use if the KDC does not know the first one.
-    let fallback: String?
 
     /// Creates the service at a host.
     ///
     /// `pattern` is a principal, with or without a realm. `/_HOST` in it stands for the host.
     package init(
-        _ pattern: String, host: String, canonicalizesHost: Bool = false, fallback: String? = nil
+        _ pattern: String, host: String, canonicalizesHost: Bool = false
     ) {
         self.pattern = pattern
         self.host = pattern.contains("/_HOST") ? host : nil
         self.canonicalizesHost = canonicalizesHost
-        self.fallback = fallback
     }
 
     /// Returns the principal with its realm, which can wait for DNS.

@@ -125,12 +125,7 @@ package final class KerberosTickets: Sendable {
             let source = user.keytab.map { "the keytab \($0)" } ?? "the ticket cache"
             throw error.about("\(user.principal ?? "the user") cannot log in with \(source)")
         }
-        do {
-            return try fetch(name, credential)
-        } catch {
-            guard error.isUnknownService, let fallback = service.fallback else { throw error }
-            return try fetch(fallback, credential)
-        }
+        return try fetch(name, credential)
     }
 
     /// Puts the ticket into the cache of the credential, by a login that is never sent.

@@ -17,8 +17,6 @@ extension ZooKeeperClient {
         ///
         /// Otherwise it is the host in the connect string.
         public var canonicalizesHost: Bool = false
-        /// The principal of the servers whose `serverPrincipal` the KDC does not know.
-        package var fallbackPrincipal: String?
 
         /// Creates a login with a keytab, from which the client renews its tickets.
         public init(principal: String, keytab: String) {

@@ -7,16 +7,12 @@ import SystemCalls
 package enum ClientLogin {
     /// Returns the login with DIGEST-MD5 or Kerberos that the settings name; nil if they name none.
     ///
-    /// `serverSection` replaces the section of the settings by one of a server, such as `Server`. The
-    /// client then logs in with that server's keytab, and expects the same service on each host. If the
-    /// KDC does not know it there, the client expects the principal of the section itself.
-    ///
     /// For Kerberos, `java.security.krb5.conf` becomes `KRB5_CONFIG` of this process.
     package static func read(
-        _ client: ClientConfiguration, serverSection: String? = nil, in fileSystem: any FileSystem
+        _ client: ClientConfiguration, in fileSystem: any FileSystem
     ) throws(ConfigurationProblem) -> ZooKeeperClient.Login? {
         guard let file = client.loginFile, client.logsIn else { return nil }
-        let name = serverSection ?? client.loginSection
+        let name = client.loginSection
         let text = FileText.decode(try content(of: file, in: fileSystem))
         let logins = try LoginFile(text, file: file, properties: client.properties)
         guard let section = try logins.kerberos(of: name, accepts: false, file: file) else {
@@ -33,10 +29,7 @@ package enum ClientLogin {
                 guard section.usesTicketCache else { throw error }
             }
         }
-        let own = serverSection == nil ? nil : section.principal
-        let service = own.map { String($0.prefix { $0 != "/" && $0 != "@" }) }
-        kerberos.serverPrincipal = client.kerberos.serverPrincipal(service: service ?? "zookeeper")
-        kerberos.fallbackPrincipal = own
+        kerberos.serverPrincipal = client.kerberos.serverPrincipal(service: "zookeeper")
         kerberos.canonicalizesHost = client.kerberos.canonicalizesHost
         if let path = client.kerberos.file, ProcessEnvironment["KRB5_CONFIG"] != path {
             _ = try content(of: path, in: fileSystem)

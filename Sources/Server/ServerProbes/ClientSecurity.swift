@@ -1,5 +1,6 @@
 package import AviaryClient
 import Certificates
+import ClientLogins
 package import Configuration
 package import NIOSSL
 package import Storage
@@ -39,22 +40,16 @@ package struct ClientSecurity: Sendable {
 
     /// Reads a properties file as Java clients have it, and the files that it names.
     package init(file: String, in fileSystem: any FileSystem) throws {
-        func text(_ path: String) throws -> String {
-            guard let bytes = try AtomicFile.read(path, in: fileSystem) else {
-                throw StorageError(.notFound, "there is no such file", path: path)
-            }
-            return FileText.decode(bytes)
+        guard let bytes = try AtomicFile.read(file, in: fileSystem) else {
+            throw StorageError(.notFound, "does not exist", path: file)
         }
-        let client = try ClientConfiguration(try text(file), file: file)
+        let client = try ClientConfiguration(FileText.decode(bytes), file: file)
         self.init {
             guard client.usesTLS else { return nil }
             return try ClientTLS.configuration(client.tls, prefix: "zookeeper.ssl.", in: fileSystem)
         }
         _ = try configuration()
-        guard let path = client.loginFile, client.logsIn else { return }
-        login = try LoginFile(try text(path), file: path, properties: client.properties)
-            .credentials(of: client.loginSection, file: path)
-            .map { ZooKeeperClient.Login(user: $0.user, password: $0.password) }
+        login = try ClientLogin.read(client, in: fileSystem)
     }
 
     /// The file that the environment names; nil if it names none.

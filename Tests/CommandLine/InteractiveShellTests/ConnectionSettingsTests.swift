@@ -66,21 +66,6 @@ struct ConnectionSettingsTests {
         }
     }
 
-    @Test func `the section of a server gives its keytab and its service`() throws {
-        install("zk.keytab", "")
-        install(
-            "server.conf",
-            """
-            Server { \(LoginFile.kerberosModule) required
-              useKeyTab=true keyTab="/d/zk.keytab" principal="zk/a@R"; };
-            """)
-        let client = try ClientConfiguration("java.security.auth.login.config=/d/server.conf")
-        #expect(try ClientLogin.read(client, in: fileSystem) == nil)
-        let found = try ClientLogin.read(client, serverSection: "Server", in: fileSystem)?.kerberos
-        #expect(found?.keytab == "/d/zk.keytab" && found?.principal == "zk/a@R")
-        #expect(found?.serverPrincipal == "zk/_HOST" && found?.fallbackPrincipal == "zk/a@R")
-    }
-
     @Test func `a login file for servers does not keep the shell from working`() throws {
         for options in ["", " -Dzookeeper.sasl.clientconfig=Server"] {
             let found = try settings(

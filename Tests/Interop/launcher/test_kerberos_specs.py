@@ -46,6 +46,22 @@ def test_a_server_joins_from_a_host_that_the_others_do_not_know(realm, aviary):
     assert len(pids[1]) == 5 and all(pids[1]) and pids[1][:3] == pids[0]
 
 
+def test_commands_log_in_with_kerberos_over_tls(realm, aviary, tmp_path):
+    def do(*words):
+        code, out, err = aviary(*words, seconds=150)
+        assert code == 0, out + err
+        return out
+    config = QUORUM | {"quorum.auth.kerberos.servicePrincipal": SERVICE, "sessionRequireClientSASLAuth": "true"}
+    sections = dict.fromkeys(("Server", "QuorumServer", "QuorumLearner"), realm.module(SERVICE))
+    addresses = json.loads(do("up", write_spec(realm, config, more="tls: auto\n", **sections), "--detach", "--json"))["connect"]
+    do("tls", "client", "orders", "--out", tmp_path)
+    properties = tmp_path / "client.properties"
+    aviary.environment["AVIARY_CLIENT_CONFIGURATION"] = str(properties)
+    assert aviary("import", addresses)[0] != 0
+    properties.write_text(properties.read_text() + "\n".join(realm.jaas(tmp_path / "client.conf", Client=realm.module("alice"))))
+    assert do("import", addresses).count("id: ") == 3 and f"sasl: alice@{NAME}" in do("cli", "-server", addresses, "whoami")
+
+
 def test_check_names_what_keeps_a_server_from_starting(realm, aviary):
     good = realm.module(SERVICE)
     for module, config, words in (

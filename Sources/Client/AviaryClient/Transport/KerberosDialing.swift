@@ -21,8 +21,7 @@ struct KerberosDialing {
     ) {
         if let token, let initiator { return initiator.check(token, done) }
         let service = KerberosService(
-            settings.serverPrincipal, host: host, canonicalizesHost: settings.canonicalizesHost,
-            fallback: settings.fallbackPrincipal)
+            settings.serverPrincipal, host: host, canonicalizesHost: settings.canonicalizesHost)
         initiator = KerberosInitiator(tickets, service)
         initiator?.begin(done)
     }
