@@ -83,7 +83,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
     assert [each for each in json.loads(do("doctor", "--json")) if each["code"] != "disk-slow"] == []
     for words in (["elect", "one"], ["watch", "/a"]):
         typed.add(words[0])
-        process = aviary.begin(*words, "--", "sh", "-c", f"touch {tmp_path / words[0]}; sleep 600")
+        process = aviary.begin(*words, "--", "sh", "-c", f"touch {tmp_path / words[0]}; sleep 1")
         eventually((tmp_path / words[0]).exists, 60)
         process.terminate()
         process.wait(60)

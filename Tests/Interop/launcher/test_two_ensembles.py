@@ -51,6 +51,11 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
     # Its servers are those that the user names. --ensemble is only the name that it shows.
     "takeover": (["--timeout", "0.2", "--switch", "true", "no-such-zoo.cfg"], {65}),
     "spec": ([], {0}),
+    "supervise": (["--clear"], {0}),
+    "tls status": ([], {64}),
+    "tls client": (["orders"], {64}),
+    "tls renew": ([], {64}),
+    "tls replace-ca": ([], {64}),
     "lock": (["job", "--", "true"], {69}),
     "elect": (["office", "--", "true"], {69}),
     "watch": (["/", "--", "true"], {69}),

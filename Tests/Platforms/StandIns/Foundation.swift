@@ -6,5 +6,5 @@
 
 public protocol LocalizedError: Error {}
 public struct Data: Sendable, Hashable {}
-public struct Date: Sendable, Hashable {}
+public struct Date: Sendable, Hashable { public init(timeIntervalSince1970: Double) {} }
 public struct URL: Sendable, Hashable {}

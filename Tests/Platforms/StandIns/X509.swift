@@ -1,6 +1,8 @@
 // swift-format-ignore-file
 // The part of swift-certificates that Aviary uses. The real module needs CryptoKit, Security and much of Foundation.
 
+import Crypto
+import Foundation
 import SwiftASN1
 
 public protocol Listing: RandomAccessCollection, Hashable, Sendable where Index == Int {}
@@ -12,7 +14,24 @@ public struct Certificate: Sendable, Hashable {
     public enum Version: Sendable { case v1, v3 }
     public struct Signature {}
     public struct PublicKey { public func isValidSignature(_ signature: Signature, for certificate: Certificate) -> Bool {} }
+    public struct PrivateKey {
+        public init(_ key: P256.Signing.PrivateKey) {}
+        public init(pemEncoded: String) throws {}
+        public var publicKey: PublicKey {}
+        public func serializeAsPEM() throws -> PEM {}
+    }
+    public struct PEM { public var pemString: String }
+    public struct SerialNumber { public init(bytes: [UInt8]) {} }
+    public enum SignatureAlgorithm { case ecdsaWithSHA256 }
+    public struct Extension { public init(_ value: some Any, critical: Bool) throws {} }
+    public init(
+        version: Version, serialNumber: SerialNumber, publicKey: PublicKey, notValidBefore: Date, notValidAfter: Date, issuer: DistinguishedName,
+        subject: DistinguishedName, signatureAlgorithm: SignatureAlgorithm, extensions: Extensions, issuerPrivateKey: PrivateKey
+    ) throws {}
+    public init(pemEncoded: String) throws {}
+    public func serializeAsPEM() throws -> PEM {}
     public struct Extensions {
+        public init(_ extensions: [Extension]) throws {}
         public var extendedKeyUsage: ExtendedKeyUsage? { get throws {} }
         public var keyUsage: KeyUsage? { get throws {} }
         public var nameConstraints: NameConstraints? { get throws {} }
@@ -26,10 +45,20 @@ public struct Certificate: Sendable, Hashable {
     public var signature: Signature {}
     public var extensions: Extensions {}
 }
-public struct DistinguishedName: Listing { public subscript(index: Int) -> RelativeDistinguishedName {} }
+public enum BasicConstraints { case isCertificateAuthority(maxPathLength: Int?), notCertificateAuthority }
+public struct SubjectKeyIdentifier {
+    public init(hash: Certificate.PublicKey) {}
+    public var keyIdentifier: ArraySlice<UInt8>
+}
+public struct AuthorityKeyIdentifier { public init(keyIdentifier: ArraySlice<UInt8>?) {} }
+public struct DistinguishedName: Listing {
+    public init(_ attributes: [RelativeDistinguishedName.Attribute]) throws {}
+    public subscript(index: Int) -> RelativeDistinguishedName {}
+}
 public struct RelativeDistinguishedName: Listing {
     public struct Attribute {
         public struct Value {}
+        public init(type: ASN1ObjectIdentifier, utf8String: String) {}
         public var type: ASN1ObjectIdentifier
         public var value: Value
     }
@@ -37,7 +66,10 @@ public struct RelativeDistinguishedName: Listing {
 }
 extension String { public init?(_ value: RelativeDistinguishedName.Attribute.Value) {} }
 extension ASN1ObjectIdentifier {
-    public enum RDNAttributeType { public static var commonName: ASN1ObjectIdentifier {} }
+    public enum RDNAttributeType {
+        public static var commonName: ASN1ObjectIdentifier {}
+        public static var organizationName: ASN1ObjectIdentifier {}
+    }
     public enum X509ExtensionID {
         public static var extendedKeyUsage: ASN1ObjectIdentifier {}
         public static var keyUsage: ASN1ObjectIdentifier {}
@@ -46,12 +78,15 @@ extension ASN1ObjectIdentifier {
 }
 public struct ExtendedKeyUsage: Listing {
     public enum Usage { case clientAuth, serverAuth, any }
+    public init(_ usages: [Usage]) throws {}
     public subscript(index: Int) -> Usage {}
 }
 public struct KeyUsage { public var digitalSignature, keyAgreement, keyEncipherment, keyCertSign: Bool }
+extension KeyUsage { public init(digitalSignature: Bool = false, keyCertSign: Bool = false) {} }
 public struct NameConstraints: Hashable {}
 public enum GeneralName { case dnsName(String), ipAddress(ASN1OctetString), rfc822Name(String) }
 public struct SubjectAlternativeNames: Listing {
+    public init(_ names: [GeneralName]) {}
     public init() {}
     public subscript(index: Int) -> GeneralName {}
 }
