@@ -143,11 +143,9 @@ let package = Package(
         module(
             "Server/ServerProbes",
             [
-                "AviaryClient", "AviaryJute", "AviaryKerberos", "AviaryRecipeMachines",
-                "AviaryRecords", "CChecksum", "Certificates", "ClientLogins", "Configuration",
-                "ConsolePage", "Crypto", "Formats", "Messages", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "Quorum", "ServerCore", "ServerProbes",
-                "Storage", "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "ClientLogins",
+                "Configuration", "Formats", "NIOCore", "NIOPosix", "NIOSSL", "Storage",
+                "SystemCalls",
             ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(
@@ -160,11 +158,11 @@ let package = Package(
         module(
             "Server/ServerDriver",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecipeMachines", "AviaryRecords", "CChecksum",
-                "Certificates", "Configuration", "ConsolePage", "Crypto", "DataHistory", "Formats",
-                "Messages",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
-                "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
+                "AviaryClient", "AviaryJute", "AviaryKerberos", "AviaryRecipeMachines",
+                "AviaryRecords", "CChecksum", "Certificates", "Configuration", "ConsolePage",
+                "Crypto", "DataHistory", "Formats", "Messages", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "Quorum", "ServerCore", "ServerProbes",
+                "Storage", "SystemCalls",
             ]),
         // What is left of an ensemble that has lost a majority of its disks
         module(
@@ -435,11 +433,10 @@ let package = Package(
             [
                 "ArgumentParser", "AviaryJute", "AviaryRecords", "Certificates", "Commands",
                 "Configuration", "ConsoleAccess", "ContainerImage", "EnsembleDoctor",
-                "EnsemblePlan",
-                "EnsembleRecovery", "Ensembles", "Faults", "Formats", "GuardedCommands",
-                "Kubernetes", "Manifests", "Messages", "ServerDriver", "ServerHosts",
-                "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls", "Takeover",
-                "TreeFiles",
+                "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults", "Formats",
+                "GuardedCommands", "Kubernetes", "Manifests", "Messages", "ServerDriver",
+                "ServerHosts", "ServerProbes", "SpecImport", "Specs", "Storage", "SystemCalls",
+                "Takeover", "TreeFiles",
             ]),
         tests(
             "CommandLine/CommandsTests",
