@@ -49,7 +49,7 @@ def work(number: int, ended: threading.Event) -> None:
 def photograph() -> None:
     ended = threading.Event()
     clients = [threading.Thread(target=work, args=(number, ended)) for number in range(7)]
-    window = browser.start(1280, 770)
+    window = browser.start(1280, 755)
     window.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
     try:
         for each in clients:
