@@ -19,6 +19,8 @@ package struct ChangeAbandonment: Equatable, Sendable {
     ///
     /// `apply` stops them and moves their files to the folder `removed`.
     package var strays: [Int]
+    /// Whether servers run with another stage of TLS than that of the spec.
+    package var isWithinRound = false
 
     /// The observed state of a server that has files.
     struct Seen: Equatable, Sendable {
@@ -76,9 +78,13 @@ extension EnsembleFolder {
         }
         let isAnyRunning = before.contains { ServerProcess($0).pid != nil }
         let committed = isAnyRunning ? try await committed(record, wanted) : nil
-        let result = ChangeAbandonment(
+        var result = ChangeAbandonment(
             record: record, wanted: wanted, committed: committed, seen: seen)
-        guard !result.strays.isEmpty else {
+        let stage = result.spec.tlsStage
+        result.isWithinRound = before.contains {
+            ServerProcess($0).pid != nil && $0.startedStage != stage
+        }
+        guard !result.strays.isEmpty || result.isWithinRound else {
             try save(result.spec)
             try forgetWanted()
             return result

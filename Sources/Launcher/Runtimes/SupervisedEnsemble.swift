@@ -40,7 +40,10 @@ package final class SupervisedEnsemble: SupervisedServers {
                 ? .running
                 : server.isStoppedOnPurpose
                     ? .stopped
-                    : server.host.problem != nil ? .unreachable : .crashed
+                    : server.host.problem != nil
+                        ? .unreachable
+                        : ensemble.folder.hold(of: server.server.id) == .stopped
+                            ? .stopped : .crashed
         }
         return states
     }
@@ -53,7 +56,9 @@ package final class SupervisedEnsemble: SupervisedServers {
         do {
             try ensemble.exclusively(for: "up") { ensemble in
                 let server = ensemble.servers.first { $0.server.id == id }
-                if server?.isStoppedOnPurpose == false { _ = try ensemble.start(id) }
+                if server?.isStoppedOnPurpose == false, ensemble.folder.hold(of: id) != .stopped {
+                    _ = try ensemble.start(id)
+                }
             }
         } catch { throw LauncherError(describing: error) }
     }

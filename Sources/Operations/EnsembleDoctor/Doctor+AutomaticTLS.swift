@@ -49,7 +49,7 @@ extension Doctor {
     }
 
     /// Tries whether the servers really refuse plain connections: another binary may not know the key.
-    private static func plainPorts(of ensemble: ManagedEnsemble) -> [Finding] {
+    package static func plainPorts(of ensemble: ManagedEnsemble) -> [Finding] {
         guard ensemble.spec.tlsStage == .required else { return [] }
         let foreign = ensemble.servers.filter {
             ($0.server.binary ?? $0.spec.image ?? $0.spec.ssh?.binary) != nil

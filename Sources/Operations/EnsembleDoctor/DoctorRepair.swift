@@ -38,7 +38,7 @@ extension ManagedEnsemble {
         case .resume(let id):
             guard let server = servers.first(where: { $0.server.id == id }) else { return }
             try ServerProcess(server).signal(.resume)
-            folder.setHeld(false, id)
+            folder.setHold(nil, id)
         case .makePrivate(let path):
             do { try Files.setMode(0o600, of: path) } catch {
                 throw StorageError(.permission, "its permissions cannot be changed", path: path)

@@ -50,7 +50,8 @@ final class MemberWatch {
             now: MonotonicClock.seconds(), wallTime: WallClock.seconds(),
             members: ensemble.spec.servers.map(\.id), report: report)
         let missing = seen.members.filter { report?.present.contains($0) == false }
-        seen.excused = Set(missing.filter(folder.isHeld) + ensemble.serving(among: missing))
+        seen.excused = Set(
+            missing.filter { folder.hold(of: $0) != nil } + ensemble.serving(among: missing))
         (seen.isLocked, seen.openGoal, seen.ledger) = (
             ensemble.isChanging, try openGoal(), folder.repairLedger
         )
@@ -85,7 +86,7 @@ final class MemberWatch {
             }
             away = ids
         case .replace, .resume, .giveUp:
-            let lock = try HeldChangeLock(folder)
+            let lock = try HeldChangeLock(folder, for: ChangeLock.repair)
             // A person may have been faster.
             guard try folder.load() == ensemble.spec, try openGoal() == seen.openGoal,
                 folder.repairLedger == seen.ledger
@@ -121,7 +122,9 @@ final class MemberWatch {
             seen.members.filter { seen.report?.present.contains($0) == false }.map {
                 ServerID(Int64($0))
             })
-        settings.isInterrupted = { Task.isCancelled }
+        settings.isInterrupted = { [folder] in
+            Task.isCancelled || folder.repairLedger.failure != nil
+        }
         settings.tell = { [tell] in if case .note(let text) = $0 { tell(text) } }
         do {
             let target = ChangeTarget.hosted(folder, binary: binary, lock: lock)
@@ -148,7 +151,7 @@ final class MemberWatch {
     ) throws -> String {
         for server in ensemble.servers where ids.contains(server.server.id) {
             let id = server.server.id
-            guard !folder.isHeld(id), !server.isStoppedOnPurpose else { continue }
+            guard folder.hold(of: id) == nil, !server.isStoppedOnPurpose else { continue }
             // If the server runs, its host may be cut off from the leader, and a new one there would be too.
             if ServerProcess(server).pid == nil, server.host.problem == nil {
                 for note in try desired.replace([id]) { tell(Message(note)) }

@@ -72,7 +72,6 @@ extension EnsembleFolder {
         return ledger
     }
 
-    /// Saves the ledger; the caller holds the lock for changes.
     func save(_ ledger: RepairLedger) throws {
         let json = JSONValue.fields([
             "attempts": .list(ledger.attempts.map { .integer(Int($0)) }),
@@ -80,6 +79,16 @@ extension EnsembleFolder {
             "failure": JSONValue(ledger.failure),
         ])
         try LauncherFile.write(json.text + "\n", to: ledgerPath)
+    }
+
+    /// Lets the supervisor give up its open repair after the present step, and begin no other one.
+    package func interruptRepair() throws {
+        var ledger = repairLedger
+        guard ledger.failure == nil, let wanted = try? loadWanted(),
+            ledger.goal == EnsembleRecord.text(of: wanted)
+        else { return }
+        ledger.failure = "a command has interrupted the last one"
+        try save(ledger)
     }
 
     /// Forgets a failed repair and the used budget; an open attempt goes on.

@@ -47,9 +47,10 @@ def test_a_supervisor_restarts_only_servers_that_died(aviary: Launcher, kazoo) -
     assert not aviary.status()["supervisor"]["running"]
     aviary.do("up", "--detach", "--supervise")
     aviary.do("stop", 1)
+    shutil.rmtree(aviary.folder / "home" / "local" / "1")
     crash(aviary, 2)
     first = aviary.status()["supervisor"]
-    assert first["last"]["text"].startswith("server 2 ") and aviary.servers()[1]["state"] == "stopped"
+    assert first["last"]["text"].startswith("server 2 ") and not aviary.servers()[1]["pid"]
     second = aviary.begin("supervise")
     assert "another supervisor is active" in second.stderr.readline()
     os.kill(first["pid"], signal.SIGKILL)
@@ -72,6 +73,26 @@ def test_check_plan_and_status_name_the_zone_that_must_not_fail(aviary: Launcher
     assert json.loads(aviary.do("apply", zones("a", "c", "b"), "--json"))["steps"] == 0
     aviary.do("stop", 1)
     eventually(lambda: "The loss of zone b or c would stop the ensemble" in aviary("status")[1], 60)
+
+
+def test_an_upgrade_replaces_the_supervisor(aviary: Launcher, tmp_path) -> None:  # noqa: F811
+    program = shutil.copy(places.aviary_binary(), tmp_path / "aviary")
+    subprocess.run([program, "up", "-n", "1", "--detach", "--supervise"], env=aviary.environment, capture_output=True, check=True)
+    os.rename(shutil.copy(program, tmp_path / "new"), program)
+    eventually(lambda: os.path.samefile(f"/proc/{aviary.status()['supervisor']['pid']}/exe", program), 60, every=0.2)
+
+
+def test_a_person_can_give_up_a_repair_that_hangs(aviary: Launcher, tmp_path) -> None:  # noqa: F811
+    aviary.do("up", "--detach", spec(aviary, "servers: 3\nrepair: {after: 15s}"))
+    script = tmp_path / "script"
+    script.write_text(f'#!/bin/sh\ncase $2 in */4/zoo.cfg) exec sleep 600;; esac\n[ -e $0.broken ] || exec {places.aviary_binary()} "$@"\n')
+    script.chmod(0o755)
+    aviary.do("roll", "--binary", script)
+    script.with_suffix(".broken").touch()
+    aviary.do("kill", 1)
+    eventually((tmp_path / "home" / "local" / "4" / "server.pid").exists, 120)
+    aviary.do("apply", "--abandon")
+    assert "interrupted" in aviary.status()["supervisor"]["repairsStopped"]
 
 
 def test_the_leadership_returns_to_the_preferred_server(aviary: Launcher, tmp_path) -> None:  # noqa: F811

@@ -116,6 +116,34 @@ def test_the_rounds_go_on_after_a_kill_at_every_step_and_can_turn_back(aviary: L
     holder.wait()
 
 
+def test_no_leftover_of_a_change_opens_the_ensemble_in_silence(aviary: Launcher, tmp_path) -> None:  # noqa: F811
+    def interrupted(*words):
+        process = aviary.begin(*words)
+        steps_until(process, 2)
+        process.kill()
+        process.communicate()
+    aviary.do("up", "--detach", spec(aviary))
+    interrupted("roll")
+    aviary.do("down")
+    aviary.do("up", "--detach", "--secure")
+    aviary.do("apply")
+    options = application(aviary.do, tmp_path / "orders")
+    require_closed(aviary.addresses(), options)
+    interrupted("apply", spec(aviary, "off"))
+    assert "other TLS settings" in aviary.do("apply", "--abandon") and "is not complete" in aviary("status")[2]
+    # A server that cannot take a certificate is replaced all the same.
+    aviary.do("apply")
+    shutil.rmtree(tmp_path / "home" / "local" / "1" / "tls")
+    (tmp_path / "home" / "local" / "1" / "tls").touch()
+    aviary.do("replace", 1)
+    require_closed(aviary.addresses(), options)
+    older = tmp_path / "older"
+    older.write_text(f'#!/bin/sh\nsed -i /aviary.plainClients/d "$2"\nexec {places.aviary_binary()} "$@"\n')
+    older.chmod(0o755)
+    code, _, err = aviary("roll", "--binary", older)
+    assert code == 1 and "serves clients without TLS" in err, err
+
+
 def test_the_ca_is_replaced_only_when_every_server_has_the_new_one(aviary: Launcher, tmp_path) -> None:  # noqa: F811
     aviary.do("up", "--detach", spec(aviary, "{names: [zk.example.com]}"))
     old, before, first = application(aviary.do, tmp_path / "old"), pids(aviary), aviary.addresses().split(",")[0]

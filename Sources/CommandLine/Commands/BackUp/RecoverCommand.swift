@@ -115,6 +115,7 @@ struct RecoverCommand: AsyncParsableCommand {
             if output.json, let report { output.show(.object(subject + report.fields), "") }
             throw error
         }
+        found.folder.noteOrAdjustSupervisor()
         let milliseconds = Int((MonotonicClock.seconds() - begun) * 1000)
         let addresses = status.servers.map(\.clientAddress).joined(separator: ",")
         output.show(

@@ -4,6 +4,7 @@ import Formats
 import Messages
 import Reconciler
 import Specs
+import Supervision
 
 /// The subcommand `aviary apply [SPEC|FILE]`.
 struct ApplyCommand: AsyncParsableCommand {
@@ -52,6 +53,7 @@ struct ApplyCommand: AsyncParsableCommand {
     /// Gives up the interrupted change: the current state becomes the desired state.
     private func giveUp() async throws {
         let folder = try options.find()
+        try folder.interruptRepair()
         let result = try await folder.abandonChange()
         func list(_ differences: [SpecDifference]?) -> JSONValue {
             .list((differences ?? []).map { .string($0.text) })
@@ -68,6 +70,11 @@ struct ApplyCommand: AsyncParsableCommand {
         ]
         if let kept = result?.kept, !kept.isEmpty {
             lines.append("already done, and kept: \(kept.text)")
+        }
+        if result?.isWithinRound == true {
+            let text: Message =
+                "some servers run with other TLS settings than the rest: '\(run: .apply)' restarts them"
+            lines.append(text.plainText)
         }
         for id in strays {
             let text: Message =

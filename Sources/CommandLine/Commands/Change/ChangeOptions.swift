@@ -103,6 +103,9 @@ struct ChangeOptions: ParsableArguments {
     /// Carries out a change and shows its result.
     func apply(_ source: DesiredStateSource) async throws {
         try checkCertificates(of: source)
+        let folder = ensemble.place.home.folder(source.name)
+        // A change that stops half way can have given the servers certificates to renew.
+        defer { if source.isLocal { folder.noteOrAdjustSupervisor() } }
         let clients = source.clients
         source.noteLostAddresses()
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
@@ -122,7 +125,7 @@ struct ChangeOptions: ParsableArguments {
                 "interrupted between two steps. To continue: '\(source.resume)'"
                     ++ source.abandonment
             })
-        if source.isLocal { try ensemble.place.home.folder(source.name).adjustSupervisor() }
+        if source.isLocal { try folder.requireClosed() }
     }
 
     /// Carries out a change; the caller supplies the final messages, and JSON fields of its own.

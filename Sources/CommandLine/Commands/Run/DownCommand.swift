@@ -31,6 +31,7 @@ struct DownCommand: ParsableCommand {
             if purge, ask { try confirm(found.folder.name) }
             let interruption = Interruption()
             found.announceLoss(found.servers.map(\.server.id))
+            try found.folder.interruptRepair()
             var left: [String] = []
             var chosen: (own: [String], former: [String]) = ([], [])
             let stopped = try found.exclusively(for: "down") { found in

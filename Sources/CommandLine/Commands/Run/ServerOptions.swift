@@ -33,7 +33,7 @@ struct ServerOptions: ParsableArguments {
                 missed.append(server.server.id)
                 continue
             }
-            found.folder.setHeld(signal == .stop, server.server.id)
+            found.folder.setHold(signal == .stop ? .paused : nil, server.server.id)
         }
         let unreachable = found.unreachable(among: missed)
         report(found, ids.filter { !missed.contains($0) }, done)

@@ -1,6 +1,8 @@
 import ArgumentParser
+import EnsembleDoctor
 import Ensembles
 import Messages
+import ServerHosts
 import Supervision
 import SystemCalls
 
@@ -11,7 +13,7 @@ struct SuperviseCommand: AsyncParsableCommand {
 
         static func help(for action: Action) -> ArgumentHelp? {
             switch action {
-            case .detach: "Leave the supervisor in the background, until 'aviary down'."
+            case .detach: "Leave the supervisor in the background, until the ensemble is stopped."
             case .install: "Install it as a systemd service that starts at boot."
             case .uninstall: "Remove that service."
             case .clear: "Allow repairs again, after one has failed or the budget was used up."
@@ -56,6 +58,12 @@ struct SuperviseCommand: AsyncParsableCommand {
         }
     }
 
+    /// Whether an upgrade is complete; this process would still copy the old program to hosts.
+    private func isReplaced(_ path: String, _ program: FileStatus?) -> Bool {
+        FileStatus(path)?.isSameFile(as: program) == false
+            && Command.run([path, "--version"]).code == 0
+    }
+
     private func supervise(_ found: ManagedEnsemble) async throws {
         let (interruption, isBackground) = (Interruption(), action == .background)
         let log = found.folder.supervisorLogPath
@@ -68,6 +76,7 @@ struct SuperviseCommand: AsyncParsableCommand {
         }
         let run = SupervisorRun(found, isBackground: isBackground, say: say)
         var last: SupervisorRun.PassResult?
+        let program = FileStatus(found.binary)
         repeat {
             let result = await run.pass()
             switch result {
@@ -80,17 +89,42 @@ struct SuperviseCommand: AsyncParsableCommand {
             case .active: say("supervising \(found.folder.name)")
             }
             last = result
+            if isReplaced(found.binary, program) {
+                say("\(found.binary) is a new program, so this supervisor makes way")
+                await run.end()
+                // A service manager starts the next one.
+                guard isBackground else { throw ExitCode(ExitStatus.interrupted.rawValue) }
+                try found.folder.startSupervisor(binary: found.binary)
+                return
+            }
         } while !interruption.wait(milliseconds: 500)
         await run.end()
     }
 }
 
 extension EnsembleFolder {
+    /// Throws if a server serves clients without TLS, although the record forbids that.
+    func requireClosed() throws {
+        guard let spec = try load(),
+            let open = Doctor.plainPorts(of: ManagedEnsemble(checking: spec, in: self)).first
+        else { return }
+        throw LauncherError("\(open.text). Type: \(open.remedy)" as Message)
+    }
+
+    /// Does what `adjustSupervisor` does, for a command whose own result must stay.
+    func noteOrAdjustSupervisor() {
+        do { try adjustSupervisor() } catch {
+            Program.note(LauncherError(describing: error).message)
+        }
+    }
+
     /// Starts or ends the supervisor in the background, as the record says.
     func adjustSupervisor() throws {
         guard let spec = try load() else { return }
         if spec.supervise == false { stopSupervisor() }
-        guard spec.isSupervised, supervisor == nil else { return }
+        guard spec.isSupervised, supervisor == nil,
+            !ManagedEnsemble(checking: spec, in: self).isStopped
+        else { return }
         let pid = try startSupervisor(binary: Program.path)
         Program.note(
             "A supervisor looks after \(name) (process \(pid)). To start it at each boot: "

@@ -92,11 +92,14 @@ struct UpCommand: AsyncParsableCommand {
             let wanted = try spec.map { try SpecFile.read($0) }
             let folder = try folder(wanted)
             CommandHints.concern(folder.name, in: ensemble.place.home)
+            // Servers can serve although a host is lost, and then they need the supervisor most.
+            defer { if detach, !interruption.hasCome { folder.noteOrAdjustSupervisor() } }
             let (chosen, started) = try folder.exclusivelyBeginning(for: "up") {
                 try start(wanted, in: folder)
             }
             try Readiness(chosen, started, since: begun, isDetached: detach)
                 .await(seconds: timeout, interruption, output)
+            try folder.requireClosed()
             if let left = chosen.resumption?.left, !left.isEmpty {
                 let words = spec ?? "--ensemble \(chosen.folder.name)"
                 Program.note(
@@ -144,7 +147,7 @@ struct UpCommand: AsyncParsableCommand {
         }
         if chosen.resumption != nil { folder.noteOpenRestore() }
         let started = try chosen.start()
-        try CertificateKeeper(folder) { Program.note($0) }.tend()
+        try CertificateKeeper(folder) { Program.note($0) }.renew()
         if let spec { try folder.rememberSpecFile(Files.absolute(spec)) }
         if chosen.spec.isOpenByDefault {
             let name = "--ensemble \(folder.name)"

@@ -7,7 +7,9 @@ import SystemCalls
 /// one stops, or deletes files that a change still needs.
 package struct ChangeLock: ~Copyable, Sendable {
     /// The command name of step-by-step changes of members, which hold the lock until they end.
-    private static let change = "change"
+    package static let change = "change"
+    /// The same for a change that the supervisor has begun.
+    package static let repair = "repair"
     /// Seconds to wait for a command that holds the lock for a moment.
     private static let timeoutSeconds = 20.0
     /// Seconds to wait for a change.
@@ -58,6 +60,11 @@ package struct ChangeLock: ~Copyable, Sendable {
         _ owner: Owner?, _ folder: EnsembleFolder, isChange: Bool
     ) -> LauncherError {
         let name = owner.map { "process \($0.pid)" } ?? "another command"
+        if owner?.subcommand == repair {
+            return LauncherError(
+                "the supervisor is replacing a server of \(folder.name). Wait until that is done, or give "
+                    ++ "it up: \(run: .apply, "--abandon")")
+        }
         guard isChange else {
             let subcommand = owner.map { " 'aviary \($0.subcommand)'" } ?? " a command"
             return LauncherError(
@@ -112,7 +119,9 @@ package final class HeldChangeLock: Sendable {
     /// Takes the lock.
     ///
     /// No other process changes the ensemble's files until it is released.
-    package init(_ folder: EnsembleFolder) throws { lock = try ChangeLock(folder) }
+    package init(_ folder: EnsembleFolder, for name: String = ChangeLock.change) throws {
+        lock = try ChangeLock(folder, for: name)
+    }
 }
 
 extension EnsembleFolder {

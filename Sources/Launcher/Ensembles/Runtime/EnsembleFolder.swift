@@ -68,7 +68,8 @@ package struct EnsembleFolder: Sendable {
         guard let wanted = (try? loadWanted()) ?? nil else { return false }
         if ((try? load()) ?? nil) != wanted || wanted.runtime == .ssh { return true }
         return ServerFolder.all(of: wanted, in: path).contains { server in
-            (try? server.fileSystem.exists(server.joiningPath)) ?? false
+            ((try? server.fileSystem.exists(server.joiningPath)) ?? false)
+                || ServerProcess(server).pid != nil && server.startedStage != wanted.tlsStage
         }
     }
 

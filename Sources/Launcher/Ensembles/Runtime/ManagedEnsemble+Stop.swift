@@ -22,7 +22,7 @@ extension ManagedEnsemble {
         _ ids: [Int]? = nil, restarting: Bool = false, while goesOn: (Int) -> Bool = { _ in true }
     ) throws(LauncherError) -> [Int] {
         let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
-        for server in chosen where !restarting { folder.setHeld(true, server.server.id) }
+        for server in chosen where !restarting { folder.setHold(.stopped, server.server.id) }
         chosen.connect()
         for server in chosen { try ServerProcess(server).signal(.probe) }
         for server in chosen where !restarting {

@@ -141,7 +141,11 @@ package struct ManagedEnsemble {
             guard ServerProcess(own).pid == nil else { continue }
             sockets[server.id] = try reserve(place, mayMove: isNew && !server.arePortsChosen)
         }
+        try carryIntoOpenChange()
         try folder.save(spec)
+        for server in spec.servers where folder.hold(of: server.id) == .stopped {
+            folder.setHold(nil, server.id)
+        }
         folder.forgetRemovedBackup()
         // Running servers do not know a new credential, so create one only if all servers start.
         if sockets.count == spec.servers.count {
@@ -180,6 +184,14 @@ package struct ManagedEnsemble {
                     .joined(separator: "\n  "))
         }
         return started
+    }
+
+    /// Lets an interrupted change keep the TLS and the supervision that this start adopts.
+    private func carryIntoOpenChange() throws {
+        guard let known = try folder.load(), let wanted = try? folder.loadWanted() else { return }
+        var kept = known.supervised(like: spec) == known ? wanted : wanted.supervised(like: spec)
+        if spec.tls != known.tls { kept = kept.adoptingSettings(of: spec) }
+        if kept != wanted { try folder.saveWanted(kept) }
     }
 
     /// Whether the ensemble ever had a leader.
@@ -260,7 +272,7 @@ package struct ManagedEnsemble {
         // history.
         guard !folder.isGone else { throw folder.removal }
         let server = servers[place]
-        folder.setHeld(false, id)
+        folder.setHold(nil, id)
         guard try server.host.look(server) == nil else { return false }
         try settleHistory()
         let sockets = try reserve(place, mayMove: false, isRestart: server.state == .member)
@@ -296,7 +308,7 @@ package struct ManagedEnsemble {
     ) throws {
         try CertificateKeeper(folder).prepare(server)
         try? server.fileSystem.remove(server.stoppedPath)
-        folder.setHeld(false, server.server.id)
+        folder.setHold(nil, server.server.id)
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)

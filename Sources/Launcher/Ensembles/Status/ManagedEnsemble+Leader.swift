@@ -3,7 +3,6 @@
 package import EnsemblePlan
 import ServerHosts
 import ServerProbes
-import SystemCalls
 
 extension ManagedEnsemble {
     /// Asks the leader for the servers that it hears; `last` is the server that led the last time.
@@ -34,15 +33,5 @@ extension ManagedEnsemble {
             asked.map { .init("srvr", at: $0.clientPlace) }, milliseconds: 500)
         return zip(asked, answers).filter { ![nil, "read-only"].contains(ServerSummary($1).mode) }
             .map(\.0.server.id)
-    }
-}
-
-extension EnsembleFolder {
-    /// Whether a person has stopped or paused this server; its own files cannot tell while its host is off.
-    package func isHeld(_ id: Int) -> Bool { FileStatus("\(path)/held-\(id)") != nil }
-
-    package func setHeld(_ isHeld: Bool, _ id: Int) {
-        guard isHeld else { try? Files.removeFile("\(path)/held-\(id)"); return }
-        try? LauncherFile.write("", to: "\(path)/held-\(id)")
     }
 }

@@ -45,6 +45,13 @@ package struct CertificateKeeper {
         var holders = (servers + [nil]).map {
             CertificateHolder($0, of: folder, specs, record, now: now)
         }
+        // A stopped server may have no disk now. It gets its files when it starts.
+        for (place, server) in servers.enumerated()
+        where holders[place].state == .outdated && holders[place].stored == nil {
+            if folder.hold(of: server.server.id) == .stopped, ServerProcess(server).pid == nil {
+                holders[place].state = .current
+            }
+        }
         guard asking else { return (record, holders) }
         let asked = servers.indices.filter { place in
             let mayRun =
@@ -92,10 +99,15 @@ package struct CertificateKeeper {
         }
     }
 
-    /// Renews what is due, and gives the servers time to load it; a server that stays late is no error.
+    /// Renews what is due, and gives the servers time to load it.
+    ///
+    /// Only a missing CA is an error: a broken server must not prevent its own replacement.
     package func renew() throws {
-        guard try tend() else { return }
-        do { try settle(seconds: 10) } catch let error as LauncherError { tell(error.message) }
+        guard isNeeded else { return }
+        _ = try exclusively { try authority() }
+        do {
+            if try tend() { try settle(seconds: 10) }
+        } catch { tell("not all certificates are renewed: \(LauncherError(describing: error))") }
     }
 
     private func pass(asking: Bool) throws -> (

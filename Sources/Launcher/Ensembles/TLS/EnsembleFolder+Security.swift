@@ -19,11 +19,14 @@ extension EnsembleFolder {
                 return try record.current.launcher.clientConfiguration(trusting: record.trusted)
             }
             if let own = try ClientSecurity.ofEnvironment.configuration() { return own }
-            let servers = ServerFolder.all(of: spec, in: path)
-            guard let server = servers.first(where: { $0.host.problem == nil }) ?? servers.first
-            else { throw removal }
-            return try ClientTLS.configuration(
-                server.settings.tls, prefix: "ssl.", in: server.fileSystem)
+            var failure: any Error = removal
+            for server in ServerFolder.all(of: spec, in: path) {
+                do {
+                    return try ClientTLS.configuration(
+                        server.settings.tls, prefix: "ssl.", in: server.fileSystem)
+                } catch { failure = error }
+            }
+            throw failure
         }
     }
 

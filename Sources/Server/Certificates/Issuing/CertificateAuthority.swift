@@ -44,8 +44,9 @@ package struct CertificateAuthority: Equatable, Sendable {
         client name: String, isOwn: Bool = false, lifetime: Int64, now: Int64
     ) throws -> KeyAndCertificate {
         // Without a host, servers would take the name for one, and could admit the client as a server.
+        // No connection comes from this address, and DNS cannot lead it elsewhere.
         try Self.sign(
-            Self.subject(name, isOwn: isOwn), Self.extensions([.clientAuth], ["client.invalid"]),
+            Self.subject(name, isOwn: isOwn), Self.extensions([.clientAuth], ["255.255.255.255"]),
             by: own, valid: now...now + lifetime)
     }
 
