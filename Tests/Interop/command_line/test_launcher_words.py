@@ -23,17 +23,22 @@ def has_majority(aviary: Aviary) -> bool:
     return json.loads(aviary("status", "--json")[1])["quorum"]["mayFail"] is not None
 
 
+def warnings(err: str) -> list[str]:
+    """The lines of standard error, without the progress that a slow stop reports."""
+    return [line for line in err.splitlines() if not line.lstrip().startswith("stopping, ")]
+
+
 def test_commands_that_end_the_majority_warn_first_and_name_the_remedy(aviary: Aviary) -> None:
     assert aviary("up", "--detach", "-e", "orders")[0] == 0
     code, _, err = aviary("stop", "3")
-    assert (code, err) == (0, "")
+    assert (code, warnings(err)) == (0, [])
     for verb, remedy in (("stop", "start"), ("kill", "start"), ("pause", "resume")):
         for _ in range(5):
             # There is a warning only if clients lose something. The two servers may still be electing a leader, and on a busy
             # machine they may do it again at any time.
             eventually(lambda: has_majority(aviary), 30, "service by two servers")
             code, out, err = aviary(verb, "2")
-            said = err.splitlines()
+            said = warnings(err)
             assert code == 0, err
             if said:
                 break
