@@ -11,7 +11,7 @@ public enum DispatchTimeoutResult: Sendable { case success, timedOut }
 public struct DispatchData: Sendable {}
 public final class DispatchSpecificKey<T>: Sendable { public init() {} }
 public class DispatchWorkItem {}
-public class DispatchGroup: @unchecked Sendable { public init() {} }
+public class DispatchGroup: @unchecked Sendable { public init() {}; public func wait() {}; public func wait(timeout: DispatchTime) -> DispatchTimeoutResult { .success } }
 public class DispatchQueue: @unchecked Sendable {
     public struct Attributes: OptionSet, Sendable { public let rawValue: UInt64; public init(rawValue: UInt64) { self.rawValue = rawValue }; public static let concurrent = Self(rawValue: 1) }
     public init(label: String, qos: DispatchQoS = .unspecified, attributes: Attributes = [], target: DispatchQueue? = nil) {}
@@ -19,7 +19,7 @@ public class DispatchQueue: @unchecked Sendable {
     @preconcurrency public class func concurrentPerform(iterations: Int, execute: @Sendable (Int) -> Void) {}
     public class func getSpecific<T>(key: DispatchSpecificKey<T>) -> T? { nil }
     public func setSpecific<T>(key: DispatchSpecificKey<T>, value: T?) {}
-    @preconcurrency public func async(execute: @escaping @Sendable () -> Void) {}
+    @preconcurrency public func async(group: DispatchGroup? = nil, execute: @escaping @Sendable () -> Void) {}
     @preconcurrency public func asyncAfter(deadline: DispatchTime, execute: @escaping @Sendable () -> Void) {}
     public func sync<T>(execute: () throws -> T) rethrows -> T {}
 }
