@@ -78,6 +78,9 @@ package final class LeaderMove {
         // To measure the pause, the test client needs a session that exists before the move.
         await probe.awaitFirstAnswer(
             seconds: min(settings.timeout, 10), unless: settings.isInterrupted)
+        // A client backs off if it loses a connection within 100 ms. The users' clients have older
+        // connections, so that wait is no part of their pause.
+        await thread.sleep(milliseconds: 120)
         do {
             if runtime.canHandOver, let count = try await ask(id) {
                 return LeaderMoveReport(
