@@ -11,7 +11,7 @@ package final class KerberosTickets: Sendable {
         let keytab: String?
         let ticketCache: String?
 
-        /// Creates a user; without any value, the one who has run `kinit`.
+        /// Creates a user; the default is the principal of the last `kinit`.
         package init(principal: String?, keytab: String?, ticketCache: String?) {
             self.principal = principal
             self.keytab = keytab

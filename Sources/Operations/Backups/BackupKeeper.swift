@@ -64,7 +64,7 @@ package final class BackupKeeper {
         } catch { tell("the backup cannot be started: \(String(describing: error))") }
     }
 
-    /// Ends the backup, whoever has started it, and waits for that.
+    /// Ends the backup, even if another process started it, and waits for its exit.
     package func stop() {
         var told: Set<Int32> = []
         let end = MonotonicClock.seconds() + BackupKeeper.timeout

@@ -1,4 +1,4 @@
-"""Logins between servers with Kerberos, against a real KDC: who is admitted, a frozen KDC, backups, and the takeover of Apache ZooKeeper."""
+"""Logins between servers with Kerberos, against a real KDC: access rules, a frozen KDC, backups, and the takeover of Apache ZooKeeper."""
 import functools
 import time
 

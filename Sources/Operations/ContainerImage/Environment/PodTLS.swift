@@ -15,7 +15,7 @@ package enum PodTLS {
         }
         // The kubelet has no certificate for its probes.
         settings.set("admin.portUnification", "true", variable)
-        // Others in the cluster can make names in DNS, so DNS must not decide who is a server.
+        // Other users of the cluster can create DNS names, so DNS must not identify a server.
         settings.set("ssl.quorum.allowReverseDnsLookup", "false", variable)
         for prefix in ["ssl.", "ssl.quorum."] {
             settings.set(prefix + "keyStore.location", keyStore, variable)

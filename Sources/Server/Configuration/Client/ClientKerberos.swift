@@ -1,4 +1,4 @@
-/// The settings of a client for Kerberos, besides its JAAS file.
+/// The Kerberos settings of a client that are not in its JAAS file.
 package struct ClientKerberos: Equatable, Sendable {
     /// The path of krb5.conf (`java.security.krb5.conf`); nil for the default of the library.
     package private(set) var file: String?

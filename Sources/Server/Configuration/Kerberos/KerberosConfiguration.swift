@@ -14,7 +14,7 @@ package struct KerberosConfiguration: Equatable, Sendable {
     package var servicePrincipal = "zkquorum/localhost"
     /// Whether the hosts of members are aliases (`kerberos.canonicalizeHostNames`).
     package var canonicalizesHosts = false
-    /// The principals that may dial this server besides the members (`aviary.kerberos.peers`); nil for
+    /// The principals of non-members that may connect as servers (`aviary.kerberos.peers`); nil for
     /// the default.
     package var peers: [KerberosPrincipal]?
 
