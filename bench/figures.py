@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from peers import Etcd, Peers, eventually, load, places, trees
+from peers import OURS, Etcd, Peers, eventually, load, places, secure_address, trees
 
 MEBIBYTE = 1 << 20
 # A server is warm after so many rounds in which neither its rate nor its processor time got better by this factor.
@@ -31,13 +31,14 @@ class Figure:
     unit: str
     values: dict[str, list[float]] = field(default_factory=dict)
     more_is_better: bool = False
+    summarize: Callable[[list[float]], float] = statistics.median
 
     def add(self, peer: str, value: float) -> None:
         self.values.setdefault(peer, []).append(value)
 
-    def median(self, peer: str) -> float | None:
+    def summary(self, peer: str) -> float | None:
         values = self.values.get(peer)
-        return statistics.median(values) if values else None
+        return self.summarize(values) if values else None
 
     def costs(self, reference: str) -> list[float]:
         """Returns ours as a part of theirs for each round: below 1 is better than the reference."""
@@ -108,7 +109,7 @@ def reads(peers: Peers, options: argparse.Namespace) -> Figures:
 def tls(peers: Peers, options: argparse.Namespace) -> Figures:
     """The same over TLS."""
     servers = {kind: peers.server(kind, tls=True) for kind in peers.kinds}
-    targets: Targets = {kind: (f"127.0.0.1:{s.config['secureClientPort']}", [s.process.pid]) for kind, s in servers.items()}
+    targets: Targets = {kind: (secure_address(s), [s.process.pid]) for kind, s in servers.items()}
     for depth, name in ((16, "16 requests at a time"), (1, "one at a time")):
         yield from processor_time(options, f"get over TLS, {name}", targets, "--op", "get", "--connections", 16, "--pipeline", depth, tls=True)
 
@@ -186,7 +187,7 @@ def failover(peers: Peers, options: argparse.Namespace) -> Figures:
     killed, frozen = Figure("the leader's process is killed: next write", "ms"), Figure("the leader is frozen: next write", "ms")
     steady = Figure("the same with aviary.leaderTimeoutMs=150", "ms")
     for kind in peers.kinds:
-        slow = [(frozen, options.kills), (steady, options.kills)] if kind == "aviary" else [(frozen, options.rounds)]
+        slow = [(frozen, options.kills), (steady, options.kills)] if kind in OURS else [(frozen, options.rounds)]
         for figure, count in ((killed, options.kills), *slow):
             ensemble = peers.ensemble(kind, {"aviary.leaderTimeoutMs": 150} if figure is steady else None).start().wait_ready()
             for _ in range(count):
@@ -273,15 +274,15 @@ def memory(peers: Peers, options: argparse.Namespace) -> Figures:
     yield each
 
 
-def resident(pid: int) -> int:
-    """Returns the bytes of a process that are in memory."""
-    found = re.search(r"VmRSS:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())
+def resident(pid: int, key: str = "VmRSS") -> int:
+    """Returns the bytes of a process that are in memory. The key VmHWM gives the peak."""
+    found = re.search(rf"{key}:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())
     return int(found[1]) * 1024 if found else 0
 
 
 def used(kind: str, pid: int) -> int:
     """Returns the memory that the data needs: for Java, what is left in the heap after a collection."""
-    if kind == "aviary":
+    if kind in OURS:
         return resident(pid)
     subprocess.run(["jcmd", str(pid), "GC.run"], check=True, capture_output=True)
     heap = subprocess.run(["jcmd", str(pid), "GC.heap_info"], check=True, capture_output=True, text=True).stdout

@@ -1,6 +1,7 @@
 """The programs that are measured side by side, and the loads for them.
 
-`aviary` and `apache` (or `debian`) are real servers. `floor` is the least that any server could do (floor.c). `etcd` is Debian's
+`aviary` and `apache` (or `debian`) are real servers, and `before` is a second binary of Aviary.
+`floor` is the least that any server could do (floor.c). `etcd` is Debian's
 package of etcd, unpacked beside the other tools; its clients use its HTTP gateway.
 """
 # The harness is found through sys.path, and has no types.
@@ -19,19 +20,23 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "Tests/Interop"), str(ROOT / "Tests/Interop/conformance")]
 
-from harness import places, trees  # noqa: E402
+from conformance import zkwire  # noqa: E402
+from harness import places, snapshot_files, trees  # noqa: E402
 from harness.certificates import Authority  # noqa: E402
 from harness.ensemble import Ensemble  # noqa: E402
+from harness.processor import processor_seconds  # noqa: E402
 from harness.server import Server  # noqa: E402
 from harness.waiting import eventually  # noqa: E402
 
-__all__ = ["JAVA_OPTIONS", "Etcd", "Peers", "eventually", "load", "places", "trees"]
+__all__ = ["JAVA_OPTIONS", "OURS", "Ensemble", "Etcd", "Load", "LoadFailed", "Peers", "Server", "eventually", "load", "places",
+           "processor_seconds", "secure_address", "snapshot_files", "trees", "zkwire"]
+OURS = ("aviary", "before")
 NETTY = "org.apache.zookeeper.server.NettyServerCnxnFactory"
 # What zkServer.sh and zkEnv.sh of 3.9.5 give to the JVM of a server.
 JAVA_OPTIONS = ["-Xmx1000m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:OnOutOfMemoryError=kill -9 %p", "-Dcom.sun.management.jmxremote",
@@ -47,15 +52,52 @@ def built(name: str, source: str, *options: str) -> pathlib.Path:
     return program
 
 
+class LoadFailed(SystemExit):
+    """The load generator got an error or a wrong reply, or lost a connection."""
+
+
+class Load:
+    """A process of the load generator. It ends with the `with` block at the latest."""
+
+    def __init__(self, addresses: str, *arguments: object, tls: bool = False) -> None:
+        program = built("zkload-tls", "zkload.c", "-DTLS", "-lssl", "-lcrypto") if tls else built("zkload", "zkload.c")
+        self.command = [str(program), "--servers", addresses, *map(str, arguments)]
+        self.process = subprocess.Popen(self.command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+    def __enter__(self) -> Load:
+        """With `--signals`, waits until the load is ready for `begin`."""
+        assert self.process.stdout
+        if "--signals" in self.command and self.process.stdout.readline() != "ready\n":
+            self.result()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        with self.process:
+            self.process.kill()
+
+    def begin(self) -> None:
+        self.process.send_signal(signal.SIGUSR1)
+
+    def end(self) -> dict[str, Any]:
+        self.process.send_signal(signal.SIGUSR2)
+        return self.result()
+
+    def result(self) -> dict[str, Any]:
+        output, errors = self.process.communicate(timeout=600)
+        if self.process.returncode:
+            raise LoadFailed(f"{' '.join(self.command)}: {errors}{output}")
+        result: dict[str, Any] = json.loads(output)
+        return result
+
+
 def load(addresses: str, pids: Sequence[int], *arguments: object, tls: bool = False) -> dict[str, Any]:
     """Runs the load generator once, and returns the JSON that it prints."""
-    program = built("zkload-tls", "zkload.c", "-DTLS", "-lssl", "-lcrypto") if tls else built("zkload", "zkload.c")
-    command = [str(program), "--servers", addresses, *map(str, arguments), "--pids", ",".join(map(str, pids))]
-    ran = subprocess.run(command, capture_output=True, text=True, timeout=600)
-    if ran.returncode:
-        raise SystemExit(f"{' '.join(command)}: {ran.stderr or ran.stdout}")
-    result: dict[str, Any] = json.loads(ran.stdout)
-    return result
+    with Load(addresses, *arguments, "--pids", ",".join(map(str, pids)), tls=tls) as running:
+        return running.result()
+
+
+def secure_address(server: Server) -> str:
+    return f"{server.host}:{server.config['secureClientPort']}"
 
 
 class Etcd:
@@ -153,8 +195,9 @@ class Floor:
 class Peers:
     """Starts what a figure needs, and ends all of it."""
 
-    def __init__(self, reference: str) -> None:
-        self.kinds = ("aviary", reference)
+    def __init__(self, reference: str, before: pathlib.Path | None, config: Mapping[str, str]) -> None:
+        self.kinds = ["aviary", *(["before"] if before else []), *([] if reference == "none" else [reference])]
+        self.before, self.config = before, config
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="aviary-bench-", dir=os.environ.get("BENCH_FOLDER")))
         self.running: list[Any] = []
         self.number = 0
@@ -163,19 +206,29 @@ class Peers:
         self.number += 1
         return self.folder / f"{kind}-{self.number}"
 
-    def server(self, kind: str, tls: bool = False) -> Server:
-        config: dict[str, object] = {}
+    def configure(self, kind: str, servers: Sequence[Server], tls: bool) -> None:
+        """Gives new servers their binary, their TLS port and the settings of the command line."""
         if tls:
             authority = Authority(self.place("certificates"))
             store = authority.pem_store(*authority.issue("server", "/CN=server"))
-            config = {"secureClientPort": places.free_port(), "ssl.clientAuth": "none", "ssl.keyStore.location": store,
-                      "ssl.trustStore.location": authority.certificate, "serverCnxnFactory": NETTY}
-        server = Server(kind, self.place(kind), places.free_port(), config)
+            for server in servers:
+                server.config |= {"secureClientPort": places.free_port(), "ssl.clientAuth": "none", "ssl.keyStore.location": store,
+                                  "ssl.trustStore.location": authority.certificate, "serverCnxnFactory": NETTY}
+        for server in servers:
+            server.config = {**server.config, **self.config}
+            if kind == "before":
+                server.kind, server.program = "aviary", [str(self.before)]
+            server.write_files()
+
+    def server(self, kind: str, tls: bool = False, config: dict[str, int] | None = None) -> Server:
+        server = Server(kind, self.place(kind), places.free_port(), config or {})
+        self.configure(kind, [server], tls)
         self.running.append(server)
         return server.start().wait_serving()
 
-    def ensemble(self, kind: str, config: dict[str, int] | None = None) -> Ensemble:
+    def ensemble(self, kind: str, config: dict[str, int] | None = None, tls: bool = False) -> Ensemble:
         ensemble = Ensemble(self.place(kind), [kind] * 3, config=config)
+        self.configure(kind, ensemble.servers, tls)
         self.running.append(ensemble)
         return ensemble
 

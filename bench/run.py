@@ -3,6 +3,8 @@
 
     make bench                                   all figures
     bench/run.py --seconds 1 --warm 3 reads      some figures, quickly
+    bench/run.py --markdown crowds               the figures of crowds, also as a table for the documentation
+    bench/run.py --reference none --before FILE alone       two binaries of Aviary in turns
     bench/run.py --check                         fails if a ratio is worse than the committed one
     bench/run.py --write                         writes the ratios, the README's figures and Documentation/SPEED.md
 
@@ -16,12 +18,15 @@ import json
 import os
 import pathlib
 import platform
+import resource
 import shlex
 import statistics
 import subprocess
 import sys
 
+import crowds
 import figures
+import large
 from figures import Figure
 from peers import JAVA_OPTIONS, Peers, places
 
@@ -31,20 +36,25 @@ PAGE = ROOT / "Documentation/SPEED.md"
 README = ROOT / "README.md"
 # The lines between these two are written by this program.
 BEGIN, END = "<!-- figures of bench/run.py -->\n", "<!-- end of the figures -->\n"
-COLUMNS = {"aviary": "Aviary", "apache": "Apache ZooKeeper 3.9.5", "debian": "ZooKeeper 3.8 of Debian", "etcd": "etcd 3.4", "floor": "floor"}
+COLUMNS = {"aviary": "Aviary", "before": "Aviary before", "apache": "Apache ZooKeeper 3.9.5", "debian": "ZooKeeper 3.8 of Debian",
+           "etcd": "etcd 3.4", "floor": "floor"}
 # The figures that the README shows.
 SHOWN = ("get, 16 requests at a time: requests a second", "get, one at a time: requests a second",
          "set 100 B on three servers, 16 at a time: requests a second", "one client's set, three servers: requests a second",
          "the leader's process is killed: next write", "the leader is frozen: next write", "memory of a znode with 100 bytes")
 # The spread of a figure that is measured only once, such as memory.
 LONE_SPREAD = 0.05
+ROWS = {**figures.ALL, **crowds.ALL, **large.ALL}
+GROUPS = {"crowds": [*crowds.ALL, "million"],
+          **{group: [name for name in crowds.ALL if name.startswith(f"{group}-")] for group in ("storm", "beside", "alone", "thread")}}
+NAME_WIDTH = 90
 
 
 def text(value: float | None, unit: str = "") -> str:
     """Returns a number with about three digits."""
     if value is None:
         return ""
-    number = f"{value:,.0f}" if value >= 100 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+    number = f"{value:,.0f}" if value >= 100 or isinstance(value, int) else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
     return f"{number} {unit}".strip()
 
 
@@ -53,10 +63,12 @@ def ratio(figure: Figure, reference: str) -> str:
     return f"1/{1 / statistics.median(costs):.1f}" if costs else ""
 
 
-def show(figure: Figure, reference: str) -> None:
-    more = ", ".join(f"{COLUMNS[peer]} {text(figure.median(peer), figure.unit)}" for peer in ("etcd", "floor") if peer in figure.values)
-    print(f"{figure.name:62} {text(figure.median('aviary')):>9} {text(figure.median(reference)):>9} {figure.unit:3} "
-          f"{ratio(figure, reference):>7}  {more}", flush=True)
+def show(figure: Figure, kinds: list[str], reference: str) -> None:
+    more = [f"{COLUMNS[peer]} {text(figure.summary(peer), figure.unit)}" for peer in ("etcd", "floor") if peer in figure.values]
+    if changes := [1 / cost if figure.more_is_better else cost for cost in figure.costs("before")]:
+        more.insert(0, f"{statistics.median(changes):.2f} of before ({min(changes):.2f} to {max(changes):.2f})")
+    values = " ".join(f"{text(figure.summary(kind)):>9}" for kind in kinds)
+    print(f"{figure.name:{NAME_WIDTH}} {values} {figure.unit:3} {ratio(figure, reference):>7}  {', '.join(more)}".rstrip(), flush=True)
 
 
 def worse(found: list[Figure], reference: str) -> list[str]:
@@ -73,7 +85,7 @@ def worse(found: list[Figure], reference: str) -> list[str]:
 
 def table(found: list[Figure], peers: list[str]) -> str:
     rows = ["| | " + " | ".join(COLUMNS[peer] for peer in peers) + " |", "|---" * (len(peers) + 1) + "|"]
-    rows += [f"| {figure.name} | " + " | ".join(text(figure.median(peer), figure.unit) for peer in peers) + " |" for figure in found]
+    rows += [f"| {figure.name} | " + " | ".join(text(figure.summary(peer), figure.unit) for peer in peers) + " |" for figure in found]
     return "\n".join(rows) + "\n"
 
 
@@ -112,10 +124,26 @@ another machine.
     README.write_text(f"{before}{BEGIN}{shown}{END}{after}")
 
 
+def existing_file(word: str) -> pathlib.Path:
+    if not os.path.isfile(word):
+        raise argparse.ArgumentTypeError(f"there is no file {word}")
+    return pathlib.Path(word).resolve()
+
+
+def setting(word: str) -> tuple[str, str]:
+    key, value = word.split("=", 1)
+    return key, value
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("figures", nargs="*", metavar="FIGURE", help=" ".join(figures.ALL))
-    parser.add_argument("--reference", choices=("apache", "debian"), default="apache")
+    parser.add_argument("figures", nargs="*", metavar="FIGURE", help=f"{' '.join(ROWS)}; groups: {' '.join(GROUPS)}")
+    parser.add_argument("--reference", choices=("apache", "debian", "none"), default="apache")
+    parser.add_argument("--binary", type=existing_file, metavar="FILE", help="the binary of Aviary, instead of the release build")
+    parser.add_argument("--before", type=existing_file, metavar="FILE", help="a second binary of Aviary that takes turns with the first")
+    parser.add_argument("--config", type=setting, action="append", default=[], metavar="KEY=VALUE", help="a line for every zoo.cfg")
+    parser.add_argument("--same-address", action="store_true", help="the light client connects from the address of the heavy one")
+    parser.add_argument("--markdown", action="store_true", help="prints the figures as a Markdown table at the end")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3)
     parser.add_argument("--warm", type=int, default=60, help="the most rounds of each load that warm Apache ZooKeeper")
@@ -124,22 +152,33 @@ def main() -> int:
     parser.add_argument("--check", action="store_true")
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
-    wanted = options.figures or list(figures.ALL)
-    if unknown := [name for name in wanted if name not in figures.ALL]:
-        parser.error(f"no figure {unknown[0]}; there are: {' '.join(figures.ALL)}")
-    if options.write and (options.figures or options.reference != "apache"):
-        parser.error("--write needs all figures, beside Apache ZooKeeper 3.9.5")
-    peers, found = Peers(options.reference), []
-    print(f"{places.aviary_binary()}\n{'':62} {'Aviary':>9} {'ZooKeeper':>9} {'':3} {'ratio':>7}")
+    names = options.figures or [*figures.ALL, *([] if options.write or options.check else ["crowds"])]
+    wanted = [row for name in names for row in GROUPS.get(name, [name])]
+    if unknown := [name for name in wanted if name not in ROWS]:
+        parser.error(f"no figure {unknown[0]}; there are: {' '.join([*ROWS, *GROUPS])}")
+    if options.write and (options.figures or options.config or options.reference != "apache"):
+        parser.error("--write needs all figures, beside Apache ZooKeeper 3.9.5 and without --config")
+    if options.check and options.reference == "none":
+        parser.error("--check needs Apache ZooKeeper as the reference")
+    if options.binary:
+        os.environ["AVIARY_BIN"] = str(options.binary)
+    # The servers inherit the limit, and a crowd has 10,000 connections.
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    print(places.aviary_binary())
+    peers, found = Peers(options.reference, options.before, dict(options.config)), []
+    print(f"{'':{NAME_WIDTH}} {' '.join(f'{kind:>9}' for kind in peers.kinds)} {'':3} {'ratio':>7}")
     try:
         for name in wanted:
-            for figure in figures.ALL[name](peers, options):
-                show(figure, options.reference)
+            for figure in ROWS[name](peers, options):
+                show(figure, peers.kinds, options.reference)
                 found.append(figure)
             peers.clear()
     finally:
         peers.clear()
         peers.folder.rmdir()
+    if options.markdown:
+        print(f"\n{table(found, peers.kinds)}", end="")
     if options.write:
         write(found, options.reference)
     slower = worse(found, options.reference) if options.check else []
