@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import DequeModule
 import Tree
 
 /// A znode in the state after all transactions proposed so far.
@@ -29,6 +30,11 @@ struct PendingChanges {
     /// The paths that each transaction changed, in the order of the proposals.
     private var order: [(zxid: Zxid, path: Path)] = []
     private var orderStart = 0
+    /// The ephemerals that pending transactions have tried to create, by their owner.
+    ///
+    /// Without it, the end of each session would search all pending changes.
+    private var births: [Int64: Deque<Path>] = [:]
+    private var birthOwners = Deque<(zxid: Zxid, owner: Int64)>()
     /// While a multi is prepared: the state to restore if it fails.
     private var undo: [(path: Path, before: PendingZnode?)]?
     private var digestBeforeMulti: UInt64 = 0
@@ -67,6 +73,10 @@ struct PendingChanges {
         digest = digest &- znode.digest &+ updated.digest
         znodes[path] = updated
         order.append((zxid, path))
+        let owner = znode.stat.ephemeralOwner
+        guard owner != 0, znode.stat.czxid == zxid else { return }
+        births[owner, default: []].append(path)
+        birthOwners.append((zxid, owner))
     }
 
     /// Starts a multi, whose changes can be undone.
@@ -93,6 +103,11 @@ struct PendingChanges {
             if let pending = znodes[path], pending.zxid <= zxid { znodes[path] = nil }
             orderStart += 1
         }
+        while let (born, owner) = birthOwners.first, born <= zxid {
+            birthOwners.removeFirst()
+            births[owner]?.removeFirst()
+            if births[owner]?.isEmpty == true { births[owner] = nil }
+        }
         if orderStart == order.count {
             order.removeAll(keepingCapacity: order.count < 10_000)
             orderStart = 0
@@ -102,17 +117,24 @@ struct PendingChanges {
         }
     }
 
-    /// Returns the ephemerals that `session` will own, in the order of their creation.
-    func ephemerals(of session: SessionID, in tree: DataTree) -> [Path] {
-        var births: [Path: Zxid] = [:]
-        for path in tree.ephemerals(of: session) {
-            guard let index = tree.find(path) else { continue }
-            births[path] = tree.persistedStat(of: index).czxid
+    /// Returns the ephemerals that `session` will own, with the zxids of their creation, in any order.
+    func ephemerals(of session: SessionID, in tree: DataTree) -> [(born: Zxid, path: Path)] {
+        var all: [(born: Zxid, path: Path)] = []
+        var changed = Set(births[session.rawValue] ?? [])
+        for index in tree.newestEphemerals(of: session, countMax: .max).znodes {
+            let path = tree.path(of: index)
+            if znodes[path] == nil {
+                all.append((tree.persistedStat(of: index).czxid, path))
+            } else {
+                changed.insert(path)
+            }
         }
-        for (path, znode) in znodes {
-            let isOwn = znode.exists && znode.stat.ephemeralOwner == session.rawValue
-            births[path] = isOwn ? znode.stat.czxid : nil
+        for path in changed.sorted() {
+            guard let znode = znodes[path], znode.exists,
+                znode.stat.ephemeralOwner == session.rawValue
+            else { continue }
+            all.append((znode.stat.czxid, path))
         }
-        return births.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
+        return all
     }
 }

@@ -118,8 +118,14 @@ struct Preparation {
         var gone = znode
         gone.exists = false
         pending.update(path, to: gone, zxid: context.zxid)
+        removeChildren(1, of: parentPath, parent, context)
+    }
+
+    private mutating func removeChildren(
+        _ count: Int32, of parentPath: Path, _ parent: PendingZnode, _ context: Context
+    ) {
         var lighter = parent
-        lighter.childCount -= 1
+        lighter.childCount -= count
         lighter.stat.pzxid = max(lighter.stat.pzxid, context.zxid)
         pending.update(parentPath, to: lighter, zxid: context.zxid)
     }
@@ -181,17 +187,27 @@ struct Preparation {
     }
 
     private mutating func prepareCloseSession(_ context: Context) -> TransactionBody {
-        let paths = JavaSetOrder.of(pending.ephemerals(of: context.session, in: context.tree))
-        for path in paths {
-            guard let znode = pending.znode(path, in: context.tree), let parentPath = path.parent,
-                let parent = pending.znode(parentPath, in: context.tree)
-            else { continue }
-            remove(path, znode, parentPath, parent, context)
+        let ephemerals = pending.ephemerals(of: context.session, in: context.tree)
+        // Each parent changes once, however many children it loses.
+        var losses: [Path: Int32] = [:]
+        for (_, path) in ephemerals {
+            guard var znode = pending.znode(path, in: context.tree), let parent = path.parent else {
+                continue
+            }
+            znode.exists = false
+            pending.update(path, to: znode, zxid: context.zxid)
+            losses[parent, default: 0] += 1
         }
-        let body = TransactionBody.closeSession(ephemerals: paths)
+        for (path, count) in losses {
+            guard let parent = pending.znode(path, in: context.tree) else { continue }
+            removeChildren(count, of: path, parent, context)
+        }
         // A list that is too long is omitted, as in old logs. Each server then deletes all znodes
         // that the session owns.
-        return body.size <= bodySizeMax / 2 ? body : .closeSession(ephemerals: nil)
+        guard
+            TransactionBody.closeSession(ephemerals: ephemerals.map(\.path)).size <= bodySizeMax / 2
+        else { return .closeSession(ephemerals: nil) }
+        return .closeSession(ephemerals: JavaSetOrder.of(ephemerals.sorted(by: <).map(\.path)))
     }
 
     /// Prepares all operations or none.
