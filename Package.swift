@@ -5,7 +5,8 @@ import PackageDescription
 func dependencies(_ names: [String]) -> [Target.Dependency] {
     let packages = [
         "ArgumentParser": "swift-argument-parser", "Crypto": "swift-crypto",
-        "DequeModule": "swift-collections", "NIOSSL": "swift-nio-ssl", "SwiftASN1": "swift-asn1",
+        "DequeModule": "swift-collections", "HeapModule": "swift-collections",
+        "NIOSSL": "swift-nio-ssl", "SwiftASN1": "swift-asn1",
         "X509": "swift-certificates",
     ]
     return names.map { name in
@@ -124,7 +125,7 @@ let package = Package(
             "Server/ServerCore",
             [
                 "AviaryDigestMD5", "AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration",
-                "Crypto", "DequeModule", "Formats", "Quorum", "Storage", "Tree",
+                "Crypto", "DequeModule", "Formats", "HeapModule", "Quorum", "Storage", "Tree",
             ]),
         // Keys, certificates and TLS, for servers and clients
         module(

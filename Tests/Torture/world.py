@@ -38,7 +38,7 @@ class World:
                 data.mkdir()
                 run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "none", data)
             properties = [] if kind == "aviary" else ["zookeeper.db.autocreate=false", "zookeeper.skipACL=yes"]
-            more = {} if kind != "aviary" else {"db.autocreate": "false", "skipACL": "yes"}
+            more = {} if kind != "aviary" else {"db.autocreate": "false", "skipACL": "yes", "aviary.ioThreads": number % 3}
             server = Server(kind, place, network.client,
                             {"tickTime": TICK, "initLimit": 25, "syncLimit": 8, "minSessionTimeout": 1000, "maxSessionTimeout": 20000,
                              "clientPortAddress": network.host(number), **network.config, **config, **more},

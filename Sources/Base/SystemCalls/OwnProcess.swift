@@ -125,8 +125,13 @@ package enum OwnProcess {
     /// Replaces the name by which `killall` and `pkill` find this process, on Linux only.
     ///
     /// A process that cleans up after another one must not end with it when a user types `killall aviary`.
-    package static func setName(_ name: String) {
-        guard let file = try? Descriptor.open("/proc/self/comm", .write) else { return }
+    package static func setName(_ name: String) { setName(name, of: "self") }
+
+    /// Replaces the name that `top -H` shows for the calling thread, on Linux only.
+    package static func setThreadName(_ name: String) { setName(name, of: "thread-self") }
+
+    private static func setName(_ name: String, of task: String) {
+        guard let file = try? Descriptor.open("/proc/\(task)/comm", .write) else { return }
         try? Descriptor.write(Array(name.utf8), to: file)
         Descriptor.close(file)
     }

@@ -14,12 +14,6 @@ package enum HandshakeError {
         }
     }
 
-    /// Whether the other side closed the connection during the handshake.
-    package static func isHangup(_ error: any Error) -> Bool {
-        guard case NIOSSLError.handshakeFailed(.sslError(let parts)) = error else { return false }
-        return parts == [.eofDuringHandshake]
-    }
-
     /// Returns the message of the TLS library, which comes after a list of source locations.
     private static func words(of error: BoringSSLError) -> String {
         let text = "\(error)"

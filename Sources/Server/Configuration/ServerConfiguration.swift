@@ -164,6 +164,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var isAudited = false
     /// Whether the server records the addresses and names of its clients (`aviary.recordClients`).
     package var recordsClients = true
+    /// The number of I/O threads (`aviary.ioThreads`); nil to follow the cores.
+    package var ioThreadCount: Int?
     /// The duration from which a request counts as slow (`aviary.slowRequestMs`); 0 is never.
     package var slowRequestMilliseconds: Int64 = 1000
     /// The collector that gets the spans of requests (`aviary.otlpEndpoint`); nil if there is none.

@@ -78,6 +78,8 @@ class Server:
                        "znode.container.checkIntervalMs": 3600000, "admin.enableServer": "false"}
         if kind == "aviary" and identity is not None:
             self.config.update(Server.OURS)
+        if kind == "aviary" and "IO_THREADS" in os.environ:
+            self.config["aviary.ioThreads"] = os.environ["IO_THREADS"]
         self.config.update(config)
         self.members = list(members)
         self.properties = list(properties)

@@ -73,16 +73,18 @@ struct OutputBoundTests {
         throws
     {
         let (server, client) = try server()
+        // The server cannot foresee the size of these answers: the write makes the znode large.
+        try client.setData("/big", [])
         client.sendBytes(reads(200, behind: true))
         #expect(client.isClosed)
         let byteCount = client.takeBytes().count
         #expect(byteCount == 0)
-        // Answers that fit are sent.
+        // Reads of a znode that is large already wait for their turn.
         let other = try server.client()
-        other.sendBytes(reads(50, behind: true))
+        other.sendBytes(reads(200, behind: true))
         var count = 0
         while other.takeFrame() != nil { count += 1 }
-        #expect(count == 51)
+        #expect(count == 201)
         #expect(!other.isClosed)
     }
 }

@@ -35,7 +35,8 @@ private final class Port {
 
     func connect() throws -> EmbeddedChannel {
         let channel = EmbeddedChannel(loop: loop)
-        try channel.pipeline.syncOperations.addHandler(ClientHandler(host: host, isPlain: true))
+        let id = try #require(host.clients.add(from: nil, to: host.ownSockets))
+        try host.ownSockets.add(channel, as: id, .plain)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
         return channel
     }
@@ -114,20 +115,9 @@ struct ClientHandlerTests {
         let channel = try port.connect()
         try channel.writeInbound(Port.incoming("ruok"))
         #expect(try channel.readOutbound(as: ByteBuffer.self) == nil)
-        // So a channel says that there is nothing more to read.
-        channel.pipeline.fireChannelReadComplete()
-        #expect(try channel.readOutbound(as: ByteBuffer.self) == ByteBuffer(string: "imok"))
-    }
-
-    @Test func `requests that fill the buffer are answered at once, because the end can follow`()
-        throws
-    {
-        let port = try Port()
-        let channel = try port.connect()
-        let full = ByteBuffer(string: "ruok")
-        try #require(full.writableBytes == 0)
-        try channel.writeInbound(full)
-        #expect(try channel.readOutbound(as: ByteBuffer.self) == ByteBuffer(string: "imok"))
+        channel.pipeline.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
+        #expect(try read(channel) == Array("imok".utf8))
+        #expect(!channel.isActive)
     }
 
     @Test

@@ -9,6 +9,8 @@ import ServerCore
 struct UsageTable {
     /// The most rows.
     private static let rowCountMax = 20
+    /// The delay from which the table has a column for delays, in milliseconds.
+    private static let delayMin = 5
 
     private let usage: EnsembleUsage
 
@@ -93,11 +95,14 @@ struct UsageTable {
             case .path, .kind: requests
             case .watch: [notified]
             }
+        let delayed = TextTable.Column(
+            title: "DELAYED", rank: 1, isNumber: true, cells: rows.map { "\($0.delay) ms" })
+        let isAnyDelayed = rows.contains { $0.delay >= UsageTable.delayMin }
         let isWatch = usage.view == .watch
         return [
             TextTable.Column(title: title, rank: 0, cells: texts(\.key)),
             TextTable.Column(title: "SHARE", rank: 0, cells: rows.map(UsageTable.share)),
-        ] + metrics + [
+        ] + metrics + (isAnyDelayed ? [delayed] : []) + [
             TextTable.Column(
                 title: isWatch ? "CHANGED BY" : "MAINLY", rank: 1,
                 cells: texts(\.partner, unnamed: severalPartners))

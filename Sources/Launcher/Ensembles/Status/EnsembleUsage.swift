@@ -100,7 +100,9 @@ extension UsageReport {
             (answer["rows"]?.elements ?? []).map { row in
                 Row(
                     key: name(row["key"]), partner: name(row["partner"]), usage: Usage(row),
-                    load: row["load"].flatMap(Usage.number))
+                    load: row["load"].flatMap(Usage.number),
+                    delay: row["delayed_ms"].flatMap(Usage.number).flatMap { Int64(exactly: $0) }
+                        ?? 0)
             }, total: Usage(answer["total"] ?? .null))
     }
 }
@@ -135,6 +137,7 @@ extension UsageReport.Row {
             "timeShare": .decimal(usage[.time]),
             "notificationsPerSecond": .decimal(usage[.notifications]),
             "sessionsPerSecond": .decimal(usage[.sessions]),
+            "delayedMilliseconds": .integer(Int(delay)),
         ])
     }
 }

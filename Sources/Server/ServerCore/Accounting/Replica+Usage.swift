@@ -28,14 +28,28 @@ extension Replica {
             case .client, .connection, .session: return isAdministrator ? subject.address : nil
             }
         }
+        let delays = delays(by: view)
         return UsageReport(
             rows.compactMap { row, load in
                 // Clients can ask for anything. Only a path that a znode can have is safe in a log.
                 if case .path(let path) = row.subject, !path.isValid { return nil }
                 return UsageReport.Row(
                     key: text(row.subject), partner: row.partner.flatMap(text), usage: row.usage,
-                    load: load)
+                    load: load, delay: delays[row.subject] ?? 0)
             }, total: total)
+    }
+
+    /// Returns the longest recent wait of each delayed client or connection.
+    private func delays(by view: UsageView) -> [UsageSubject: Int64] {
+        guard view == .client || view == .connection else { return [:] }
+        var delays: [UsageSubject: Int64] = [:]
+        for connection in clients.unordered {
+            let delay = connection.share.delay(now: now.monotonicMilliseconds)
+            guard delay > 0 else { continue }
+            let subject = view == .client ? connection.usageClient : connection.usageSubject
+            delays[subject] = max(delays[subject] ?? 0, delay)
+        }
+        return delays
     }
 
     /// Answers the command `top`.
@@ -133,6 +147,7 @@ extension UsageReport.Row {
                 JSONValue.Field("share", .formatted(share.rounded3)),
                 JSONValue.Field("share_of", .string("\(shareOf)")),
                 JSONValue.Field("load", .formatted("\((load * 1e6).rounded() / 1e6)")),
+                JSONValue.Field("delayed_ms", .number(delay)),
             ] + usage.fields)
     }
 }

@@ -14,6 +14,8 @@ package struct UsageReport: Equatable, Sendable {
         ///
         /// It decides the order.
         package var load: Double
+        /// The longest wait of a client for its turn in the last seconds, in milliseconds.
+        package var delay: Int64
         /// The share of the total in the figure that matters most.
         package fileprivate(set) var share = 0.0
         /// The share for monitoring: a part of a light load counts less.
@@ -22,7 +24,10 @@ package struct UsageReport: Equatable, Sendable {
         package fileprivate(set) var shareOf = UsageFigure.requests
 
         /// Creates a row; `load` is nil if an earlier release does not tell it.
-        package init(key: String?, partner: String?, usage: Usage, load: Double? = nil) {
+        package init(
+            key: String?, partner: String?, usage: Usage, load: Double? = nil, delay: Int64 = 0
+        ) {
+            self.delay = delay
             self.key = key
             self.partner = partner
             self.usage = usage
@@ -62,6 +67,7 @@ package struct UsageReport: Equatable, Sendable {
             } else {
                 joined[place].usage += row.usage
                 joined[place].load += row.load
+                joined[place].delay = max(joined[place].delay, row.delay)
             }
             partners[place][row.partner, default: 0] += row.usage.weight(in: total)
         }

@@ -66,6 +66,8 @@ final class Connection {
         var refusal: ErrorCode?
         /// The bytes of the request if it counts as large, else 0.
         var largeSize: Int64 = 0
+        /// The weight of a write in the `WriteWindow`; 0 for other requests.
+        var weight = 0
     }
 
     let id: ConnectionID
@@ -113,6 +115,9 @@ final class Connection {
     var predecessorWrites = Deque<Xid>()
     /// Whether the connection is in the replica's list of connections with output.
     var isDirty = false
+    /// Whether the connection is in the list of those whose notifications wait.
+    var isPostponed = false
+    var share = ConnectionShare()
     /// Whether the driver has been told to stop reading.
     var isPaused = false
     /// Whether the connect request had the read-only byte.

@@ -11,6 +11,8 @@ struct RequestLoad {
     var countMax: Int
     /// The bytes of the frame that is being handled.
     var frameSize = 0
+    /// The `Work` of the frames that came together with it.
+    var work = 0
     /// The bytes of all unanswered requests that count as large.
     private var largeBytes: Int64 = 0
     /// Connections that are paused until other requests have been answered, the longest waiting

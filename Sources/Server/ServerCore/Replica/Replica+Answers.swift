@@ -35,6 +35,7 @@ extension Replica {
             }
         }
         guard connection.outstanding.isEmpty, connection.state == .established else { return }
+        connection.share.promisedBytes = 0
         if !connection.isThrottled { resume(connection) }
     }
 
@@ -51,7 +52,13 @@ extension Replica {
     }
 
     private func dequeue(_ connection: Connection) {
-        load.remove(connection.outstanding.removeFirst())
+        release(connection.outstanding.removeFirst())
+    }
+
+    /// Frees the room of a request that was answered or given up.
+    func release(_ request: Connection.Outstanding) {
+        load.remove(request)
+        turns.window.remove(request.weight)
     }
 
     private func finish(
@@ -97,9 +104,9 @@ extension Replica {
     /// Answers the write whose transaction has been applied: the oldest one of the session.
     func answerWrite(_ transaction: Transaction, _ applied: Applied) {
         let header = transaction.header
-        guard let connection = clients[header.session] else {
-            return awaited.received(header)
-        }
+        let connection = clients[header.session]
+        noteCommit(of: header, connection)
+        guard let connection else { return awaited.received(header) }
         if header.type == .createSession {
             // A local session that becomes global is not new.
             if connection.state == .establishing { metrics.operations.add(.createSession) }

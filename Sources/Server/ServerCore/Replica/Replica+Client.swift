@@ -75,7 +75,10 @@ extension Replica {
         guard clients.remove(connection) else { return }
         if hadSession { record(end, connection) }
         leaveUnclaimed(connection)
-        for request in connection.outstanding { load.remove(request) }
+        for request in connection.outstanding { release(request) }
+        turns.forget(connection.id)
+        delayed.ids.remove(connection.id)
+        if connection.isPostponed { output.mark(connection) }
         connection.outstanding.removeAll()
         watches.removeAll(of: WatcherID(connection.id.rawValue))
         endWaiters.remove(connection.id, connection.session)
@@ -98,7 +101,7 @@ extension Replica {
     }
 
     func resume(_ connection: Connection) {
-        guard connection.isPaused else { return }
+        guard connection.isPaused, connection.share.delayedSince == nil else { return }
         if case .checking = connection.kerberos { return }
         connection.isPaused = false
         emit(.resumeReading(connection.id))
@@ -129,6 +132,8 @@ extension Replica {
         choice.begin(
             arrivedAt: connection.heldSince ?? now.monotonicMilliseconds,
             now: now.monotonicMilliseconds)
+        let allowance = turns.allowance(of: id), weightBefore = turns.window.weight
+        load.work = 0
         while connection.isOpen, !connection.isPaused, !connection.owesEnough,
             reader.remaining >= 4
         {
@@ -141,12 +146,20 @@ extension Replica {
             else { break }
             guard reader.remaining >= length, let frame = try? reader.readSpan(count: length)
             else { break }
+            if connection.state == .established,
+                !admits(frame, of: connection, allowance: allowance)
+            {
+                break
+            }
             consumed = reader.offset
             load.frameSize = length
             statistics.packetsReceived += 1
             connection.statistics.received += 1
+            let sentBefore = connection.output.count
             receivedFrame(frame, connection)
+            load.work += Work.sending(max(0, connection.output.count - sentBefore))
         }
+        turns.spend(work: load.work, weight: max(0, turns.window.weight - weightBefore), by: id)
         metrics.add(.bytesReceivedCount, consumed)
         // No request of this connection waits any more.
         if !connection.isThrottled { connection.throttledAt = nil }

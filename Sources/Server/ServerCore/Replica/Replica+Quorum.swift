@@ -86,13 +86,14 @@ extension Replica {
         earliest = min(
             earliest, sessions.local.nextDeadline ?? .max, silent.nextDeadline ?? .max,
             leaderless.nextDeadline ?? .max, slowRequests.nextDeadline ?? .max,
-            transferDeadline ?? .max)
+            transferDeadline ?? .max, delayed.nextDeadline ?? .max)
         return earliest == .max ? nil : earliest
     }
 
     /// Does everything that is due at this time.
     package func hitDeadline(_ now: Moment) {
         self.now = now
+        renewDelayedSessions()
         continueTransfers()
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         expireSessions()

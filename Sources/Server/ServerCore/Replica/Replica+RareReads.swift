@@ -59,6 +59,7 @@ extension Replica {
             throw .marshallingError
         }
         let own = tree.ephemerals(of: connection.session)
+        load.work += Work.visiting(own.count)
         // Java trims the text to find out whether it means all paths, but compares the untrimmed
         // text.
         let isSpace = { (byte: UInt8) in byte <= UInt8(ascii: " ") }
@@ -77,6 +78,7 @@ extension Replica {
         try requireRead(index, connection)
         // With an empty path, the root counts as its own descendant.
         let count = tree.descendantCount(of: index) + (path.byteCount == 0 ? 1 : 0)
+        load.work += Work.visiting(count)
         connection.output.writeInt32(Int32(truncatingIfNeeded: count))
     }
 

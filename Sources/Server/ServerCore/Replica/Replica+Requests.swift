@@ -44,7 +44,7 @@ extension Replica {
     ///
     /// Returns false if the session has ended: the request is dropped, because the connection is
     /// about to be closed.
-    private func touch(_ connection: Connection) -> Bool {
+    func touch(_ connection: Connection) -> Bool {
         if connection.isLocal {
             guard let tracked = connection.tracked, !tracked.isClosing else { return false }
             sessions.local.touch(tracked, now: now.monotonicMilliseconds)
@@ -79,6 +79,7 @@ extension Replica {
         } else {
             let body = (try? reader.readBytes(count: reader.remaining)) ?? []
             enqueue(connection, xid: type == .ping ? .ping : xid, type, .read(body: body))
+            promise(type, body.rawSpan, connection)
         }
     }
 
@@ -91,10 +92,12 @@ extension Replica {
     func enqueue(
         _ connection: Connection, xid: Xid, _ type: OpCode, _ kind: Connection.Outstanding.Kind
     ) {
+        let weight = if case .write = kind { WriteWindow.baseWeight + load.frameSize } else { 0 }
+        turns.window.add(weight)
         connection.outstanding.append(
             Connection.Outstanding(
                 xid: xid, type: type, kind: kind, since: choice.arrivedAt,
-                largeSize: load.add()))
+                largeSize: load.add(), weight: weight))
         if load.isOverfull { pause(connection) }
     }
 

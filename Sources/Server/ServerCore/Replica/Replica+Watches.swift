@@ -129,6 +129,9 @@ extension Replica {
             metrics.record(event.kind.watchMetric, Int64(all.count))
             account(forNotifications: all.count, of: event.path, by: change)
             checkCrowd(after: event, notified: all.count)
+            if let writer = clients[change.session] {
+                turns.charge(work: all.count * Work.notification, to: writer.id)
+            }
             for fired in all {
                 guard let connection = clients[ConnectionID(fired.watcher.rawValue)],
                     access.allows(.read, acl: event.acl, credentials: connection.credentials)
@@ -137,7 +140,7 @@ extension Replica {
                 connection.output.writeNotification(
                     type: fired.kind.rawValue, path: fired.path, zxid: change.zxid)
                 metrics.add(.watchBytes, connection.output.count - start)
-                output.mark(connection)
+                output.markNotified(connection)
                 statistics.packetsSent += 1
                 connection.statistics.sent += 1
             }

@@ -48,7 +48,9 @@ package final class Replica {
     /// committed.
     var endWaiters = EndWaiters()
     var clients: ClientTable
-    var output = PendingOutput()
+    var output: PendingOutput
+    var turns: Turns
+    var delayed = DelayedConnections()
     var load: RequestLoad
     var handshakes: HandshakeThrottle
     var silent: SilentConnections
@@ -112,6 +114,8 @@ package final class Replica {
                 perAddressMax: settings.connectionsPerAddressMax, max: settings.connectionsMax))
         self.handshakes = HandshakeThrottle(settings.limits, now: now.monotonicMilliseconds)
         self.silent = SilentConnections(interval: settings.limits.sessionlessTimeout)
+        self.output = PendingOutput(notifiedPerTurn: settings.shares.notifiedPerTurn)
+        self.turns = Turns(settings.shares)
         self.nonces = NonceGenerator(seed: seed)
         self.database = Database(
             seed: seed, hasDigests: settings.digestEnabled, largeSize: settings.largeZnodeSize)

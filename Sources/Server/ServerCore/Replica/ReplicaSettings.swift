@@ -58,6 +58,8 @@ package struct ReplicaSettings: Sendable {
     package var access = AccessSettings()
     /// How much clients may ask for at once.
     package var limits = LimitConfiguration()
+    /// How clients take turns.
+    package var shares = ShareSettings.unlimited
     /// Whether new sessions are local: only their own server knows them (`localSessionsEnabled`).
     package var localSessionsEnabled = false
     /// Whether a local session becomes global when it creates an ephemeral znode

@@ -29,9 +29,9 @@ enum DialedMechanism {
 final class DialedKerberos {
     fileprivate var login = DialedKerberosLogin()
     private let initiator: KerberosInitiator
-    private let gate: KerberosGate
+    private let gate: LoopGate
 
-    init(_ initiator: KerberosInitiator, _ gate: KerberosGate) {
+    init(_ initiator: KerberosInitiator, _ gate: LoopGate) {
         self.initiator = initiator
         self.gate = gate
     }

@@ -10,13 +10,13 @@ final class KerberosClients {
     private let acceptor: KerberosAcceptor
     private let names: KerberosNames
     private let defaultRealm: String?
-    private let gate: KerberosGate
+    private let gate: LoopGate
     /// The logins that are under way.
     private var exchanges: [ConnectionID: KerberosAcceptor.Exchange] = [:]
 
     init(
         _ acceptor: KerberosAcceptor, _ names: KerberosNames, _ defaultRealm: String?,
-        _ gate: KerberosGate
+        _ gate: LoopGate
     ) {
         self.acceptor = acceptor
         self.names = names
@@ -27,7 +27,7 @@ final class KerberosClients {
     func check(_ token: [UInt8], of id: ConnectionID, _ host: ReplicaHost) {
         let exchange = exchanges[id] ?? KerberosAcceptor.Exchange(acceptor)
         exchanges[id] = exchange
-        let done = gate.passing(to: host.loop) { [self] step in
+        let done = gate.passing(to: host.loop) { [self] (step: KerberosStep) in
             switch step {
             case .send: break
             case .proved, .failed, .unavailable: forget(id)

@@ -1,6 +1,5 @@
 import AviaryKerberos
 import AviaryRecords
-import NIOConcurrencyHelpers
 import NIOCore
 import ServerCore
 
@@ -10,7 +9,7 @@ import ServerCore
 struct ServerKerberos {
     /// The principal of the other servers, which can contain `_HOST`.
     let servicePrincipal: String
-    let gate = KerberosGate()
+    let gate = LoopGate()
     var clients: KerberosClients?
     var peers: (acceptor: KerberosAcceptor, admission: PeerAdmission)?
     /// The tickets for other servers; nil if this one does not log in with Kerberos.
@@ -33,23 +32,4 @@ struct ServerKerberos {
             }
         }
     }
-}
-
-/// Passes results from the threads of Kerberos to the event loop, until the server stops.
-///
-/// The stop cannot wait for these threads, because a silent KDC can block one.
-struct KerberosGate: Sendable {
-    private let isOpen = NIOLockedValueBox(true)
-
-    /// Returns a function for any thread, which calls `body` on the present event loop.
-    func passing(
-        to loop: any EventLoop, _ body: @escaping (KerberosStep) -> Void
-    ) -> @Sendable (KerberosStep) -> Void {
-        let body = NIOLoopBound(body, eventLoop: loop)
-        return { step in
-            isOpen.withLockedValue { if $0 { loop.execute { body.value(step) } } }
-        }
-    }
-
-    func close() { isOpen.withLockedValue { $0 = false } }
 }

@@ -1,6 +1,7 @@
 import Certificates
 import Configuration
 import NIOCore
+import NIOPosix
 import Storage
 import SystemCalls
 
@@ -55,6 +56,10 @@ extension RunningServer {
     ) -> (plain: ClientPort?, secure: ClientPort?) {
         let configuration = files.configuration
         claims = []
+        do throws(SystemError) { try startThreads(host) } catch {
+            serverLog.write(.error, "cannot serve clients: \(error)")
+            ended.succeed(1)
+        }
         var plain: ClientPort?, secure: ClientPort?
         // A server that has only a TLS port accepts no plain connections.
         if let number = files.plainPort {
@@ -76,6 +81,20 @@ extension RunningServer {
         }
         if let clientTLS { watch(clientTLS, "clients", host.loop) }
         return (plain, secure)
+    }
+
+    /// Starts the threads for clients now, while the process has descriptors for them.
+    private func startThreads(_ host: ReplicaHost) throws(SystemError) {
+        if clientTLS != nil { _ = HandshakeThread.all }
+        let chosen = files.configuration.ioThreadCount
+        let count = chosen ?? IOThread.count(cores: System.coreCount)
+        if count > 0 {
+            ioGroup = MultiThreadedEventLoopGroup(numberOfThreads: count)
+            serverLog.write(.info, "I/O threads for clients: \(count) (aviary.ioThreads)")
+        }
+        // A few clients are faster without the hand-over between threads.
+        try host.serveClients(
+            on: ioGroup.map { Array($0.makeIterator()) } ?? [], keeping: chosen == nil ? 8 : 0)
     }
 
     private func listener(_ host: ReplicaHost, _ kind: ClientPortKind) -> ClientListener {

@@ -42,6 +42,7 @@ extension RunningServer {
         settings.outputMaxOfAll = MemoryLimit.share(8, most: settings.outputMaxOfAll)
         settings.slowSyncMilliseconds = configuration.slowSyncMilliseconds
         settings.limits = configuration.limits
+        settings.shares = ShareSettings()
         settings.localSessionsEnabled = configuration.localSessionsEnabled
         settings.localSessionsUpgradingEnabled = configuration.localSessionsUpgradingEnabled
         settings.readOnlyModeEnabled = configuration.readOnlyModeEnabled

@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import ServerCore
 import Storage
+import SystemCalls
 
 /// Creates all parts of a server, runs it and stops it.
 final class RunningServer {
@@ -10,6 +11,8 @@ final class RunningServer {
     let directories: DataDirectories
     let fileSystem: any FileSystem
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    /// The I/O threads; nil if the server has none.
+    var ioGroup: MultiThreadedEventLoopGroup?
     private let logPool = NIOThreadPool(numberOfThreads: 1)
     let snapshotPool = NIOThreadPool(numberOfThreads: 1)
     private let identity: ServerIdentity?
@@ -64,6 +67,7 @@ final class RunningServer {
         logPool.start()
         snapshotPool.start()
         let loop = group.next()
+        loop.execute { OwnProcess.setThreadName("replica") }
         let ended = loop.makePromise(of: Int32.self)
         let this = UncheckedBox(self)
         let host = loop.makePromise(of: NIOLoopBound<ReplicaHost>.self)
@@ -85,6 +89,7 @@ final class RunningServer {
         _ = try? host.flatMapThrowing { try $0.value.stop() }.wait()
         try? logPool.syncShutdownGracefully()
         try? snapshotPool.syncShutdownGracefully()
+        try? ioGroup?.syncShutdownGracefully()
         // The event loop must stop last, because the other threads report to it.
         try? group.syncShutdownGracefully()
     }

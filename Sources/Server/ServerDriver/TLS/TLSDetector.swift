@@ -22,6 +22,10 @@ final class TLSDetector: ChannelInboundHandler, RemovableChannelHandler {
         self.makeHandler = makeHandler
     }
 
+    static func beginsHandshake(_ bytes: ByteBuffer) -> Bool {
+        bytes.getInteger(at: bytes.readerIndex, as: UInt8.self) == 0x16
+    }
+
     func channelActive(context: ChannelHandlerContext) {
         let channel = context.channel
         limit = context.eventLoop.scheduleTask(in: timeout) { channel.close(promise: nil) }
@@ -36,7 +40,7 @@ final class TLSDetector: ChannelInboundHandler, RemovableChannelHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         limit?.cancel()
         let bytes = unwrapInboundIn(data)
-        if bytes.getInteger(at: bytes.readerIndex, as: UInt8.self) == 0x16 {
+        if TLSDetector.beginsHandshake(bytes) {
             do {
                 try context.pipeline.syncOperations.addHandler(
                     makeHandler(), position: .after(self))

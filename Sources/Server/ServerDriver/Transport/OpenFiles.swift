@@ -33,10 +33,7 @@ extension OpenFiles {
     ///
     /// The limit is read each time, because `prlimit` can raise it while the server runs.
     init(_ channel: any Channel) {
-        let descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
-            of: NIOBSDSocket.Handle.self
-        ) { $0 }
-        self.init(limit: OwnProcess.openFilesMax, descriptor: Int(descriptor ?? 0))
+        self.init(limit: OwnProcess.openFilesMax, descriptor: Int(channel.descriptor ?? 0))
     }
 }
 

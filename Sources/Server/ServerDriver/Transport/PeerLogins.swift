@@ -183,7 +183,7 @@ final class AcceptedLoginHandler: ChannelInboundHandler {
     private var limit: Scheduled<Void>?
     private var isOver = false
     private var isRefused = false
-    private let gate: KerberosGate?
+    private let gate: LoopGate?
     private let exchange: KerberosAcceptor.Exchange?
 
     init(

@@ -1,9 +1,9 @@
 import AviaryRecords
-import Certificates
 import NIOCore
 import Quorum
 import ServerCore
 import Storage
+import SystemCalls
 
 /// Runs a replica on one event loop: passes events to it and performs its effects.
 ///
@@ -11,15 +11,22 @@ import Storage
 final class ReplicaHost {
     let loop: any EventLoop
     let replica: Replica
-    private var clients: [ConnectionID: ClientHandler] = [:]
-    /// The limit for the unsent output of all clients together.
-    let outputBound = OutputBound(sizeMax: MemoryLimit.share(4, most: 512 << 20))
-    private var handshakeFailures = HandshakeFailures()
+    private(set) lazy var clients = HostedClients(of: self)
+    /// The client sockets that this loop serves itself.
+    private(set) lazy var ownSockets = ClientSockets(on: loop, reportingTo: clients, gate)
+    /// So many connections stay on this loop although there are I/O threads.
+    private var ownCountMax = 0
+    private var threads: [IOThread] = []
+    private var lastThread = 0
+    private var inbox: ClientInbox?
+    private let gate = LoopGate()
     private var repeatedLines = RepeatedLines()
-    private var lastConnection: Int64 = 0
     private var deadline: (time: Int64, task: Scheduled<Void>)?
     private var isPerforming = false
-    private var turns = ReadTurns()
+    /// Whether a call of `takeTurn` is on its way.
+    private var isTurnComing = false
+    /// The beginning of the present reads, or their last heartbeat; nil between reads.
+    private var readingSince: Int64?
     /// How many clients wait for the end of this turn.
     private var waitingEvents = 0
     /// So many clients at most wait for each other's requests.
@@ -67,6 +74,7 @@ final class ReplicaHost {
     func stop() throws(StorageError) {
         isStopped = true
         kerberos?.gate.close()
+        gate.close()
         deadline?.task.cancel()
         deadline = nil
         for (_, result) in downloads { result.fail(EventLoopError.shutdown) }
@@ -114,43 +122,42 @@ final class ReplicaHost {
 
     // MARK: Clients
 
-    func connected(
-        _ handler: ClientHandler, address: [UInt8], port: UInt16, reachedFileLimit: Int?
-    ) -> ConnectionID? {
-        lastConnection += 1
-        let id = ConnectionID(lastConnection)
-        guard
-            replica.clientConnected(
-                id, address: address, port: port, Clock.now(), reachedFileLimit: reachedFileLimit)
-        else {
-            perform()
-            return nil
+    /// Prepares the turns of clients, and the I/O threads on these loops.
+    ///
+    /// `keeping`: the number of connections that this loop serves itself.
+    func serveClients(on loops: [any EventLoop], keeping count: Int) throws(SystemError) {
+        let inbox = ClientInbox(try Doorbell(on: loop) { [self] in ownSockets.beginReads() })
+        self.inbox = inbox
+        threads = loops.enumerated().map { IOThread($0, $1, inbox, gate) }
+        ownCountMax = count
+    }
+
+    /// Returns the I/O thread for a new connection; nil if this loop serves it.
+    func nextThread() -> IOThread? {
+        guard !threads.isEmpty, ownSockets.count >= ownCountMax else { return nil }
+        lastThread = (lastThread + 1) % threads.count
+        return threads[lastThread]
+    }
+
+    /// Serves the clients that wait, after the loop has read all sockets that were ready.
+    func takeTurn() {
+        guard !isStopped else { return }
+        readingSince = nil
+        if !threads.isEmpty { for batch in inbox?.take() ?? [] { clients.take(batch) } }
+        replica.beginTurn()
+        clients.beginTurn()
+        if replica.wantsTurn {
+            isPerforming = true
+            var isFirst = true
+            while replica.resumeNext(Clock.now()) {
+                performAll()
+                // The first one is the lightest, and must not wait for the rest of the turn.
+                if exchange(&isFirst, with: false) { flush() }
+            }
+            isPerforming = false
         }
-        clients[id] = handler
-        // The client may never send anything; the deadline closes its connection.
-        scheduleDeadline()
-        return id
-    }
-
-    func disconnected(_ id: ConnectionID) {
-        guard clients.removeValue(forKey: id) != nil else { return }
-        kerberos?.clients?.forget(id)
-        replica.clientClosed(id, Clock.now())
+        isTurnComing = false
         perform()
-    }
-
-    /// Logs why the TLS handshake of a client has failed, for the operator of the client.
-    func handshakeFailed(
-        _ error: any Error, _ refusal: CertificateRefusal?, at address: String?
-    ) {
-        guard let reason = refusal?.reason ?? HandshakeError.reason(of: error),
-            // A port scan or a health check closes the connection at once.
-            !HandshakeError.isHangup(error),
-            let line = handshakeFailures.failed(
-                "the client at \(address ?? "?")", reason,
-                now: Clock.now().monotonicMilliseconds)
-        else { return }
-        serverLog.write(.warning, line)
     }
 
     /// Logs a warning that another program can cause again and again (`RepeatedLines`).
@@ -178,42 +185,47 @@ final class ReplicaHost {
         isPerforming = true
         waitingEvents = 0
         performAll()
+        flush()
         // Only once: a client can have more writes ready, and the others must get their turn.
-        if writeHere() { performAll() }
+        if writeHere() {
+            performAll()
+            flush()
+        }
         disk?.release()
         isPerforming = false
         scheduleDeadline()
+        guard !isTurnComing, replica.wantsTurn || clients.wantsTurn else { return }
+        isTurnComing = true
+        inbox?.doorbell.ring()
     }
 
     private func performAll() {
+        let clients = clients
         repeat {
-            replica.drainOutput { id, bytes in
-                clients[id]?.write(bytes)
-            }
+            replica.drainOutput { clients.send($1, to: $0) }
             for effect in replica.takeEffects() { perform(effect) }
-        } while replica.hasEffects
+            if clients.hasWork { clients.goOn() }
+        } while replica.hasEffects || clients.hasWork
+    }
+
+    private func flush() {
         links?.flush()
+        for thread in threads { thread.flush() }
     }
 
-    /// Records that bytes of a client have been read; returns whether they may have waited in the socket.
-    func hasRead(_ now: Moment) -> Bool {
-        disk?.loneWrites.noteEvent()
-        if turns.isAtStart {
-            let host = NIOLoopBound(self, eventLoop: loop)
-            loop.execute {
-                host.value.turns.end()
-                host.value.perform()
-            }
-        }
-        return turns.read(at: now.monotonicMilliseconds)
-    }
-
-    /// Performs everything at the end of this turn.
+    /// Performs the effects of a client's requests together with those of the next clients.
     ///
     /// Replies that leave in a row cost less: a client that has just got one is still awake.
-    func performTogether() {
+    func performTogether(_ now: Moment) {
+        isTurnComing = true
         waitingEvents += 1
-        if waitingEvents == ReplicaHost.waitingEventsMax { perform() }
+        guard waitingEvents == ReplicaHost.waitingEventsMax else { return }
+        // Timers wait until the loop has read all ready sockets. With thousands, heartbeats would be late.
+        let since = readingSince ?? now.monotonicMilliseconds
+        let isLong = now.monotonicMilliseconds - since >= ReadTurns.waitMin
+        readingSince = isLong ? now.monotonicMilliseconds : since
+        if isLong, case .leading = replica.shown.role { replica.hitDeadline(now) }
+        perform()
     }
 
     /// Writes the log if this thread does that now; returns whether something may follow.
@@ -225,13 +237,11 @@ final class ReplicaHost {
 
     private func perform(_ effect: ReplicaEffect) {
         switch effect {
-        case .closeClient(let id):
-            kerberos?.clients?.forget(id)
-            clients.removeValue(forKey: id)?.closeAfterOutput()
+        case .closeClient(let id): clients.close(id)
         case .checkKerberosToken(let id, let token):
-            if clients[id] != nil { kerberos?.clients?.check(token, of: id, self) }
-        case .pauseReading(let id): clients[id]?.pause()
-        case .resumeReading(let id): clients[id]?.resume()
+            if clients.isOpen(id) { kerberos?.clients?.check(token, of: id, self) }
+        case .pauseReading(let id): clients.pause(id)
+        case .resumeReading(let id): clients.resume(id)
         case .electionDial(let link, let endpoint): links?.dial(link, endpoint, .election)
         case .electionSend(let link, let bytes), .quorumSend(let link, let bytes):
             links?.send(link, bytes)
@@ -258,9 +268,7 @@ final class ReplicaHost {
                 replica.diskFailed(error, Clock.now())
             }
         case .recordClient(let record): clientRecorder?.take(record)
-        case .answered(let id, let trace):
-            let report = { [weak self] in self?.tell { $0.answerLeft(trace, $1) } ?? () }
-            if let client = clients[id] { client.whenSent(report) } else { report() }
+        case .answered(let id, let trace): clients.trace(trace, of: id)
         case .export(let trace): spanSender?.take(trace)
         case .log(let level, let message): serverLog.write(level, message)
         case .fatal(let code, let reason):

@@ -83,6 +83,14 @@ extension EnsembleSimulation {
         settings.snapshotTransactionCount = snapshotTransactionCount
         // Much happens between small slices.
         if seed % 5 < 2 || seed % 10 == 7 { settings.transferSliceBytes = 200 }
+        settings.shares = ShareSettings()
+        // With tiny turns, nearly every request and notification waits.
+        if seed % 7 >= 5 {
+            settings.shares.turnWork = 2
+            settings.shares.wideWindow = 5000
+            settings.shares.narrowWindow = 1
+            settings.shares.notifiedPerTurn = 1
+        }
         return settings
     }
 
@@ -227,11 +235,25 @@ extension EnsembleSimulation {
             return
         }
         beginSync(host)
-        guard let deadline = replica.nextDeadline else { return }
-        let time = max(server.clock.time(of: deadline), now)
+        let turn = replica.wantsTurn ? now + 300 : nil
+        let deadline = replica.nextDeadline.map { max(server.clock.time(of: $0), now) }
+        guard let time = [turn, deadline].compactMap(\.self).min() else { return }
         if let timer = server.timer, timer <= time { return }
         server.timer = time
         queue.schedule(.deadline(host: host, life: server.life), at: time)
+    }
+
+    /// Lets a replica do what is due, and gives its delayed clients a turn.
+    func hitDeadline(_ host: Int) {
+        let server = servers[host]
+        server.timer = nil
+        server.replica?.hitDeadline(moment(host))
+        server.replica?.beginTurn()
+        perform(host)
+        while failure == nil, server.replica?.resumeNext(moment(host)) == true {
+            count("client delayed")
+            perform(host)
+        }
     }
 
     /// Makes a small slice of a snapshot for an administrator, so that much happens until its end.

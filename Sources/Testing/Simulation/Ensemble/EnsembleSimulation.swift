@@ -267,9 +267,7 @@ package final class EnsembleSimulation {
         case .closed(let end, let host): deliver(.closed, at: end, to: host)
         case .deadline(let host, let life):
             guard servers[host].life == life else { return }
-            servers[host].timer = nil
-            servers[host].replica?.hitDeadline(moment(host))
-            perform(host)
+            hitDeadline(host)
         case .synced(let host, let life, let count): synced(host, life, count)
         case .logRead(let host, let life, let link): logRead(host, life, link)
         case .start(let host): start(host)

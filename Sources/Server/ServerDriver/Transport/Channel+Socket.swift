@@ -7,9 +7,13 @@ extension Channel {
     ///
     /// The system knows this also of bytes that were not read yet.
     var silentMilliseconds: Int64? {
-        let found = try? pipeline.syncOperations.withUnsafeTransportIfAvailable(
-            of: NIOBSDSocket.Handle.self
-        ) { StreamSocket.silentMilliseconds(of: $0) }
-        return found ?? nil
+        descriptor.flatMap { StreamSocket.silentMilliseconds(of: $0) }
+    }
+
+    /// The socket of an open channel; nil if it has none.
+    var descriptor: CInt? {
+        try? pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
+            $0
+        }
     }
 }

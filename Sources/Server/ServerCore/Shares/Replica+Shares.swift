@@ -1,0 +1,177 @@
+import AviaryJute
+import AviaryRecords
+import DequeModule
+import Tree
+
+// A fair share for each client. A heavy client waits, with its requests still in the driver or the
+// socket. It is never refused, and its session stays alive.
+
+/// The part of a connection's state that decides its share.
+struct ConnectionShare {
+    /// The milliseconds for which `top` shows a delay, and for which a writer counts as heavy.
+    static let memory: Int64 = 3000
+
+    /// The beginning of the wait for a turn, in monotonic milliseconds; nil if there is none.
+    var delayedSince: Int64?
+    /// Whether the connection passes the others until its next request.
+    var isUrgent = false
+    /// The longest wait of the last seconds, and when it stops counting.
+    var longest: (milliseconds: Int64, until: Int64) = (0, 0)
+    /// The time until which the connection counts as a heavy writer.
+    var isHeavyUntil: Int64 = .min
+    /// The expected bytes of the large replies that wait behind a write.
+    var promisedBytes = 0
+
+    /// Returns the longest wait of the last seconds, with the present one.
+    func delay(now: Int64) -> Int64 {
+        max(now < longest.until ? longest.milliseconds : 0, now - (delayedSince ?? now))
+    }
+}
+
+/// The connections that wait for a turn.
+struct DelayedConnections {
+    /// The milliseconds between two renewals of their sessions.
+    static let interval: Int64 = 50
+
+    var ids: Set<ConnectionID> = []
+    var renewedAt: Int64 = 0
+
+    var nextDeadline: Int64? { ids.isEmpty ? nil : renewedAt + DelayedConnections.interval }
+}
+
+extension Replica {
+    // MARK: Turns
+
+    /// Whether the driver must call `beginTurn` again, after it has looked at its sockets.
+    package var wantsTurn: Bool { turns.isWanted || output.hasPostponed }
+
+    /// Begins a turn.
+    ///
+    /// The driver then calls `resumeNext` and performs the effects, until the turn is over.
+    package func beginTurn() {
+        turns.begin()
+        output.beginTurn()
+    }
+
+    /// Resumes the next delayed connection; returns false if the turn is over.
+    package func resumeNext(_ now: Moment) -> Bool {
+        guard let id = turns.callNext() else { return false }
+        guard let connection = clients[id], let since = connection.share.delayedSince else {
+            return true
+        }
+        let time = now.monotonicMilliseconds
+        if time - since >= connection.share.delay(now: time) {
+            connection.share.longest = (time - since, time + ConnectionShare.memory)
+        }
+        connection.share.delayedSince = nil
+        delayed.ids.remove(id)
+        resume(connection)
+        return true
+    }
+
+    /// Whether a connection waits for its turn.
+    package func isDelayed(_ id: ConnectionID) -> Bool { delayed.ids.contains(id) }
+
+    /// Whether the server would take a request of this connection now.
+    package func takesRequests(of id: ConnectionID) -> Bool { clients[id]?.takesRequests ?? false }
+
+    // MARK: Requests
+
+    /// Whether the server takes this request now; if not, the connection begins to wait.
+    @inline(__always)
+    func admits(_ frame: RawSpan, of connection: Connection, allowance: Int) -> Bool {
+        guard load.work < allowance else {
+            delay(connection, for: .work)
+            return false
+        }
+        var reader = JuteReader(frame)
+        _ = try? reader.readInt32()
+        let isWrite = (try? reader.readInt32()).map { WriteRequest.isWrite(OpCode(rawValue: $0)) }
+        if isWrite == true, !admitsWrite(of: frame.byteCount, connection) { return false }
+        connection.share.isUrgent = false
+        load.work += (isWrite == true ? Work.write : Work.read) + Work.receiving(frame.byteCount)
+        return true
+    }
+
+    private func admitsWrite(of size: Int, _ connection: Connection) -> Bool {
+        let isAlone = connection.outstanding.isEmpty
+        if isAlone, WriteWindow.baseWeight + size <= WriteWindow.lightWeightMax { return true }
+        connection.share.isHeavyUntil = now.monotonicMilliseconds + ConnectionShare.memory
+        if isAlone && connection.share.isUrgent || turns.hasRoom(for: connection.id) { return true }
+        delay(connection, for: .room)
+        return false
+    }
+
+    private func delay(_ connection: Connection, for need: Turns.Need) {
+        pause(connection)
+        connection.share.delayedSince = now.monotonicMilliseconds
+        connection.share.isUrgent = false
+        if delayed.ids.isEmpty { delayed.renewedAt = now.monotonicMilliseconds }
+        delayed.ids.insert(connection.id)
+        // The first identity is the address.
+        let credentials = connection.credentials
+        let user = credentials.first { $0.scheme != "ip" }
+        turns.wait(connection.id, of: user ?? credentials[0], for: need)
+        if user != nil, credentials.contains(where: { $0.scheme == "super" }),
+            connection.outstanding.isEmpty, load.work == 0
+        {
+            hurry(connection)
+        }
+    }
+
+    private func hurry(_ connection: Connection) {
+        connection.share.isUrgent = true
+        turns.hurry(connection.id)
+    }
+
+    /// Counts a read that waits behind a write.
+    ///
+    /// The server must answer all such reads at once, before a later write changes the tree. So it
+    /// takes no more of them than it would answer in one piece.
+    func promise(_ type: OpCode, _ body: RawSpan, _ connection: Connection) {
+        var reader = JuteReader(body)
+        var size = 0
+        if type == .multiRead {
+            size = body.byteCount * 16
+        } else if let path = try? reader.readBufferSpan(), let index = tree.find(path) {
+            if type == .getData { size = tree.dataLength(of: index) }
+            if type == .getChildren || type == .getChildren2 {
+                size = tree.childCount(of: index) * 16
+            }
+        }
+        guard size >= 4 << 10 else { return }
+        load.work += Work.sending(size)
+        connection.share.promisedBytes += size
+        if connection.share.promisedBytes >= Connection.outputEnough { pause(connection) }
+    }
+
+    /// Tells the window of a committed write; `connection` is nil if another server has the client.
+    func noteCommit(of header: TransactionHeader, _ connection: Connection?) {
+        guard header.type != .createSession, header.type != .closeSession else { return }
+        let time = now.monotonicMilliseconds
+        turns.window.committed(
+            connection?.outstanding.first?.weight ?? WriteWindow.baseWeight,
+            isHeavy: time < connection?.share.isHeavyUntil ?? .min, now: time)
+    }
+
+    // MARK: Sessions
+
+    /// Keeps the sessions of delayed connections alive: their pings wait behind their requests.
+    ///
+    /// A client gives up its connection after two thirds of the timeout without a reply. So a connection
+    /// that has waited for a quarter passes the others.
+    func renewDelayedSessions() {
+        let time = now.monotonicMilliseconds
+        guard let due = delayed.nextDeadline, due <= time else { return }
+        delayed.renewedAt = time
+        for id in delayed.ids.sorted() {
+            guard let connection = clients[id], let since = connection.share.delayedSince,
+                touch(connection)
+            else { continue }
+            connection.heardAt = time
+            if time - since >= connection.timeout / 4, !connection.share.isUrgent {
+                hurry(connection)
+            }
+        }
+    }
+}

@@ -1,0 +1,113 @@
+"""Heavy clients and crowds, with and without I/O threads and TLS. bench/ measures the times; these tests check order and completeness."""
+import concurrent.futures
+import contextlib
+import pathlib
+import socket
+import ssl
+import struct
+
+import pytest
+
+from conformance import zkwire as w
+from harness import admin, places, tls, trees
+from harness.certificates import Authority
+from harness.waiting import eventually
+
+pytestmark = pytest.mark.ours
+
+
+@pytest.fixture(scope="module")
+def authority(tmp_path_factory):
+    ca = Authority(tmp_path_factory.mktemp("tls"))
+    ca.server = ca.issue("server", "/CN=server")
+    ca.client = ca.issue("client", "/CN=client")
+    return ca
+
+
+@pytest.fixture(params=[0, 2], ids=["one-thread", "io-threads"])
+def server(request, make_server, authority):
+    """A server whose client port takes plain connections and TLS."""
+    config = {"aviary.ioThreads": request.param, "client.portUnification": "true", "ssl.trustStore.location": authority.certificate,
+              "ssl.keyStore.location": authority.pem_store(*authority.server), "nio.sessionlessCnxnTimeout": 100_000,
+              "admin.enableServer": "true", "admin.serverPort": places.free_port(), **tls.NETTY}
+    return make_server(**config).start().wait_serving()
+
+
+def frames(requests):
+    """Returns the bytes of requests, each an opcode and a body, with the xids 1, 2 and so on."""
+    return b"".join(struct.pack(">iii", len(body) + 8, xid, code) + body for xid, (code, body) in enumerate(requests, 1))
+
+
+def get(path, watch=False):
+    return w.GET_DATA, w.Out().string(path).bool(watch).bytes()
+
+
+def put(path, data):
+    return w.SET_DATA, w.Out().string(path).buffer(data).int(-1).bytes()
+
+
+def nanoseconds(server, name):
+    """Returns the processor time of the threads whose names begin like this."""
+    tasks = pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
+    return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks if (task / "comm").read_text().startswith(name))
+
+
+def test_heavy_clients_get_all_replies_and_notifications_in_order(server, authority):
+    def work(number):
+        session = server.session(io_timeout=60, tls=tls.context(authority, authority.client) if number % 2 else None)
+        path, size = f"/own{number}", 30_000 if number < 2 else 10
+        trees.create(session, path)
+        for _ in range(4):
+            values = [bytes([step]) * size for step in range(3 if number < 2 else 200)]
+            session.sock.sendall(frames(each for value in values for each in (get(path, True), put(path, value), get(path))))
+            for step, value in enumerate(values):
+                assert session.read_reply().xid == 3 * step + 1 and not session.take_events()
+                assert session.read_reply().xid == 3 * step + 2 and len(session.take_events()) == 1
+                assert w.In(session.read_reply().body).buffer() == value
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(work, range(6)))
+    assert (nanoseconds(server, "io-") > 0) == (server.config["aviary.ioThreads"] > 0)
+
+
+def test_large_replies_behind_a_write_delay_the_client_and_keep_its_connection(server):
+    session = server.session(io_timeout=60)
+    trees.create(session, "/large", b"x" * 900_000)
+    session.sock.sendall(frames([put("/large", b"y" * 900_000)] + [get("/large")] * 100))
+    assert session.read_reply().err == 0
+    for _ in range(100):
+        assert w.In(session.read_reply().body).buffer() == b"y" * 900_000
+    assert "delayed_ms" in admin.command(server.config["admin.serverPort"], "top?by=client")["rows"][0]
+
+
+def test_a_delay_does_not_cost_a_leaving_client_its_last_request(server):
+    session, other = server.session(timeout_ms=40000), server.session()
+    session.sock.sendall(frames([get("/missing")] * 3000 + [put("/", b"last")]))
+    session.sock.shutdown(socket.SHUT_WR)
+    assert [session.read_reply().xid for _ in range(3000)] == list(range(1, 3001))
+    eventually(lambda: trees.get(other, "/")[0] == b"last", 20, "the last write")
+
+
+def test_every_watcher_of_a_crowd_is_notified(server):
+    writer, watchers = server.session(), [server.session() for _ in range(100)]
+    for watcher in watchers:
+        watcher.call(*get("/", True))
+    writer.call(*put("/", b"new"))
+    assert {w.In(watcher.read_frame()).int() for watcher in watchers} == {w.XID_NOTIFICATION}
+
+
+def test_handshakes_run_on_their_own_thread_and_abandoned_ones_leave_nothing(server, authority):
+    outgoing = ssl.MemoryBIO()
+    with pytest.raises(ssl.SSLWantReadError):
+        tls.context(authority).wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname="localhost").do_handshake()
+    hello, before = outgoing.read(), nanoseconds(server, "tls-")
+    with contextlib.ExitStack() as stack:
+        crowd = [stack.enter_context(socket.create_connection((server.host, server.client_port), 60)) for _ in range(60)]
+        for each in crowd:
+            each.sendall(hello)
+        for each in crowd[10:]:
+            each.close()
+        assert {each.recv(1) for each in crowd[:10]} == {b"\x16"}
+    assert nanoseconds(server, "tls-") > before
+    eventually(lambda: {"zk_outstanding_tls_handshake\t0", "zk_num_alive_connections\t1"} <= set(server.word("mntr").splitlines()),
+               30, "the end of all handshakes")
+    assert tls.word(server.client_port, "ruok", authority=authority, certificate=authority.client)[0] == "imok"
