@@ -35,7 +35,8 @@ HEAVY = {
     "reads": Heavy("50 × 1,000 small reads", "--op get --connections 50 --pipeline 1000"),
     "large-writes": Heavy("8 × 32 writes of 500 KB", "--op set --connections 8 --pipeline 32 --size 500000 --keys 8", warm_rounds_max=6),
     "writes": Heavy("16 × 1,000 small writes", "--op set --connections 16 --pipeline 1000"),
-    "watchers": Heavy("changes with 10,000 watchers", "--op watch --connections 10000 --watches 10000 --keys 1", "notifications"),
+    "watchers": Heavy("changes with 10,000 watchers", "--op watch --connections 10000 --watches 10000 --keys 1 --rewatch", "notifications"),
+    "bursts": Heavy("10,000 watchers that all read at once", "--op watch --connections 10000 --watches 10000 --keys 1", "notifications"),
 }
 
 
@@ -133,14 +134,19 @@ def storm(count: int, peers: Peers, options: argparse.Namespace) -> Figures:
             clients = (plain, secure, idle)
             for each in clients:
                 each.begin()
-            crowd = load(secure_address(leader), [], "--op", "storm", "--connections", count, "--seconds", 120, tls=True)
-            time.sleep(0.5)
-            results = [each.end() for each in clients]
+            with Load(secure_address(leader), "--op", "storm", "--connections", count, "--seconds", 120, "--signals", tls=True) as running:
+                results = [plain.end(), secure.end()]
+                with light_client(options, leader) as later:
+                    later.begin()
+                    crowd = running.end()
+                    time.sleep(1)
+                    results += [later.end(), idle.end()]
             sheet.add(kind, "until all are answered or closed", crowd["seconds"] * 1000, "ms")
             sheet.count(kind, "unanswered", crowd["unanswered"])
             sheet.longest_wait(kind, "longest wait of a plain client", results[0])
             sheet.longest_wait(kind, "longest wait of a TLS client", results[1])
-            sheet.count(kind, "disconnects of 102 other sessions", sum(each["disconnects"] for each in results))
+            sheet.longest_wait(kind, "longest wait when all disconnect at once", results[2])
+            sheet.count(kind, "disconnects of 103 other sessions", sum(each["disconnects"] for each in results))
             sheet.count(kind, "lost sessions", sum(each["expired"] for each in results))
         peers.clear()
     yield from sheet

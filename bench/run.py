@@ -108,8 +108,8 @@ another machine.
   Before each load is measured, it runs until {figures.STEADY_ROUNDS} rounds in a row have improved neither the rate nor the processor time
   by {figures.BETTER - 1:.0%}. The figures of starts and failovers come from servers without load.
 - 16 connections make the **load**, except for one client and for sessions. Each keeps 16 requests or one under way.
-- The load generator shares the processors with the servers. Aviary serves all requests in one thread, and Apache ZooKeeper in several. So
-  on a machine with many cores, Apache ZooKeeper may reach higher rates; this was not measured.
+- The load generator shares the processors with the servers. Both kinds of server use more threads on more cores, which
+  was not measured. [CROWDS.md](CROWDS.md) has an estimate, and the figures for heavy clients.
 - **floor** is a small program in C that does only what the machine must do for such a request: `bench/floor.c`.
 - **etcd** gets its writes through its HTTP gateway, one connection for each client.
 - The **memory** of a znode is measured with a million of them: the resident memory of Aviary, and the heap of Java after a collection.

@@ -302,14 +302,14 @@ def test_unread_answers_of_many_clients_use_limited_memory(make_server):
     server = make_server(globalOutstandingLimit=100_000).start().wait_serving()
     count = scaled(60, 16)
     session = server.session()
-    trees.create(session, "/big", b"x" * 1_000_000)
     before = memory(server)
-    body = w.Out().string("/big").bool(False).bytes()
-    requests = request(w.SET_DATA, w.Out().string("/big").buffer(b"y" * 1_000_000).int(-1).bytes(), 1)
-    requests += b"".join(request(w.GET_DATA, body, xid) for xid in range(2, 52))
     bad = [server.session(timeout_ms=40000) for _ in range(count)]
     with others(server) as waits:
-        for each in bad:
+        for number, each in enumerate(bad):
+            # The write makes the znode large. Reads of a large znode would only be delayed.
+            path = trees.create(session, f"/big{number}")
+            requests = request(w.SET_DATA, w.Out().string(path).buffer(b"y" * 1_000_000).int(-1).bytes(), 1)
+            requests += b"".join(request(w.GET_DATA, w.Out().string(path).bool(False).bytes(), xid) for xid in range(2, 52))
             each.sock.settimeout(30)
             with contextlib.suppress(OSError):
                 each.sock.sendall(requests)

@@ -164,12 +164,24 @@ struct ShareTests {
         #expect(report.rows.first { $0.key == "10.0.0.1" }?.delay == 15_000)
     }
 
+    @Test func `a handshake that waits for its thread is no silence of the client`() throws {
+        let server = try StandaloneServer()
+        let client = try server.connection()
+        server.replica.clientHandshakeWaits(client.id, true, server.now)
+        server.pass(60_000)
+        #expect(!client.isClosed)
+        server.replica.clientHandshakeWaits(client.id, false, server.now)
+        server.pass(30_000)
+        #expect(client.isClosed)
+    }
+
     @Test func `a closed connection leaves its queue`() throws {
         let crowd = try Crowd()
         let heavy = try crowd.clients(40, at: 1)
         crowd.read(100, heavy)
         for client in heavy { client.disconnect() }
-        #expect(!crowd.server.replica.wantsTurn && crowd.server.replica.delayed.ids.isEmpty)
+        crowd.server.pass(DelayedConnections.interval)
+        #expect(!crowd.server.replica.wantsTurn && crowd.server.replica.delayed.all.isEmpty)
     }
 
     @Test func `notifications leave over several turns, and always before a later reply`() throws {

@@ -76,6 +76,8 @@ final class Connection {
     let port: UInt16
     /// Whether the connection uses TLS.
     var isSecure = false
+    /// Whether the TLS handshake waits behind those of other clients.
+    var isHandshakeWaiting = false
     var state = State.fresh
     /// The rights of the connection.
     ///

@@ -29,6 +29,7 @@ extension Replica {
         let time = now.monotonicMilliseconds
         for id in silent.take(now: time) {
             guard let connection = clients[id] else { continue }
+            if connection.isHandshakeWaiting { connection.heardAt = time }
             let due = silenceDeadline(of: connection)
             if due > time {
                 silent.enter(id, at: due)

@@ -52,11 +52,12 @@ extension Replica {
     }
 
     private func dequeue(_ connection: Connection) {
-        release(connection.outstanding.removeFirst())
+        release(connection.outstanding.removeFirst(), of: connection)
     }
 
     /// Frees the room of a request that was answered or given up.
-    func release(_ request: Connection.Outstanding) {
+    func release(_ request: Connection.Outstanding, of connection: Connection) {
+        connection.share.weight -= request.weight
         load.remove(request)
         turns.window.remove(request.weight)
     }

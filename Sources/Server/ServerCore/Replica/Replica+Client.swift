@@ -45,6 +45,12 @@ extension Replica {
         refusedForOpenFiles(address: address, limit: reachedFileLimit, now)
     }
 
+    /// Records whether the TLS handshake of a connection waits for the server: that is no silence of the client.
+    package func clientHandshakeWaits(_ id: ConnectionID, _ waits: Bool, _ now: Moment) {
+        clients[id]?.isHandshakeWaiting = waits
+        clients[id]?.heardAt = now.monotonicMilliseconds
+    }
+
     /// Records that the TLS handshake of a connection is complete.
     ///
     /// `subject`: the subject of the client's certificate, which the driver has verified; nil if
@@ -75,9 +81,9 @@ extension Replica {
         guard clients.remove(connection) else { return }
         if hadSession { record(end, connection) }
         leaveUnclaimed(connection)
-        for request in connection.outstanding { release(request) }
+        for request in connection.outstanding { release(request, of: connection) }
         turns.forget(connection.id)
-        delayed.ids.remove(connection.id)
+        connection.share.delayedSince = nil
         if connection.isPostponed { output.mark(connection) }
         connection.outstanding.removeAll()
         watches.removeAll(of: WatcherID(connection.id.rawValue))
@@ -161,6 +167,10 @@ extension Replica {
         }
         turns.spend(work: load.work, weight: max(0, turns.window.weight - weightBefore), by: id)
         metrics.add(.bytesReceivedCount, consumed)
+        // `globalOutstandingLimit` can hold a heavy writer to one write at a time.
+        if consumed < bytes.byteCount, connection.share.weight > 0, load.isOverfull {
+            noteHeavyWriter(connection)
+        }
         // No request of this connection waits any more.
         if !connection.isThrottled { connection.throttledAt = nil }
         if consumed < bytes.byteCount || choice.arrivedAt < now.monotonicMilliseconds {

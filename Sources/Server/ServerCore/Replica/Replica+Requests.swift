@@ -94,6 +94,7 @@ extension Replica {
     ) {
         let weight = if case .write = kind { WriteWindow.baseWeight + load.frameSize } else { 0 }
         turns.window.add(weight)
+        connection.share.weight += weight
         connection.outstanding.append(
             Connection.Outstanding(
                 xid: xid, type: type, kind: kind, since: choice.arrivedAt,

@@ -38,6 +38,7 @@ indirect enum WriteRequest: Equatable {
 
 extension WriteRequest {
     /// Whether requests of this type become transactions.
+    @inline(__always)
     static func isWrite(_ type: OpCode) -> Bool {
         switch type {
         case .create, .create2, .createContainer, .createTTL, .delete, .setData, .setACL, .multi,

@@ -8,15 +8,19 @@ import Tree
 
 /// The part of a connection's state that decides its share.
 struct ConnectionShare {
-    /// The milliseconds for which `top` shows a delay, and for which a writer counts as heavy.
+    /// The milliseconds for which `top` shows a delay.
     static let memory: Int64 = 3000
 
     /// The beginning of the wait for a turn, in monotonic milliseconds; nil if there is none.
     var delayedSince: Int64?
+    /// Whether `DelayedConnections` has the connection.
+    var isListed = false
     /// Whether the connection passes the others until its next request.
     var isUrgent = false
     /// The longest wait of the last seconds, and when it stops counting.
     var longest: (milliseconds: Int64, until: Int64) = (0, 0)
+    /// The weight of the connection's writes under way.
+    var weight = 0
     /// The time until which the connection counts as a heavy writer.
     var isHeavyUntil: Int64 = .min
     /// The expected bytes of the large replies that wait behind a write.
@@ -31,12 +35,13 @@ struct ConnectionShare {
 /// The connections that wait for a turn.
 struct DelayedConnections {
     /// The milliseconds between two renewals of their sessions.
-    static let interval: Int64 = 50
+    static let interval: Int64 = 100
 
-    var ids: Set<ConnectionID> = []
+    /// Each connection once, with those whose wait has ended since the last renewal.
+    var all: [Connection] = []
     var renewedAt: Int64 = 0
 
-    var nextDeadline: Int64? { ids.isEmpty ? nil : renewedAt + DelayedConnections.interval }
+    var nextDeadline: Int64? { all.isEmpty ? nil : renewedAt + DelayedConnections.interval }
 }
 
 extension Replica {
@@ -64,13 +69,12 @@ extension Replica {
             connection.share.longest = (time - since, time + ConnectionShare.memory)
         }
         connection.share.delayedSince = nil
-        delayed.ids.remove(id)
         resume(connection)
         return true
     }
 
     /// Whether a connection waits for its turn.
-    package func isDelayed(_ id: ConnectionID) -> Bool { delayed.ids.contains(id) }
+    package func isDelayed(_ id: ConnectionID) -> Bool { clients[id]?.share.delayedSince != nil }
 
     /// Whether the server would take a request of this connection now.
     package func takesRequests(of id: ConnectionID) -> Bool { clients[id]?.takesRequests ?? false }
@@ -86,28 +90,33 @@ extension Replica {
         }
         var reader = JuteReader(frame)
         _ = try? reader.readInt32()
-        let isWrite = (try? reader.readInt32()).map { WriteRequest.isWrite(OpCode(rawValue: $0)) }
-        if isWrite == true, !admitsWrite(of: frame.byteCount, connection) { return false }
+        let type = OpCode(rawValue: (try? reader.readInt32()) ?? 0)
+        let isWrite = WriteRequest.isWrite(type)
+        if isWrite, !admitsWrite(of: frame.byteCount, connection) { return false }
         connection.share.isUrgent = false
-        load.work += (isWrite == true ? Work.write : Work.read) + Work.receiving(frame.byteCount)
+        load.work += (isWrite ? Work.write : Work.read) + Work.receiving(frame.byteCount, as: type)
         return true
     }
 
+    @inline(never)
     private func admitsWrite(of size: Int, _ connection: Connection) -> Bool {
-        let isAlone = connection.outstanding.isEmpty
-        if isAlone, WriteWindow.baseWeight + size <= WriteWindow.lightWeightMax { return true }
-        connection.share.isHeavyUntil = now.monotonicMilliseconds + ConnectionShare.memory
-        if isAlone && connection.share.isUrgent || turns.hasRoom(for: connection.id) { return true }
+        let own = connection.share.weight
+        if own + WriteWindow.baseWeight + size <= WriteWindow.lightWeightMax { return true }
+        noteHeavyWriter(connection)
+        if own == 0 && connection.share.isUrgent || turns.hasRoom(for: connection.id) {
+            return true
+        }
         delay(connection, for: .room)
         return false
     }
 
+    @inline(never)
     private func delay(_ connection: Connection, for need: Turns.Need) {
         pause(connection)
         connection.share.delayedSince = now.monotonicMilliseconds
         connection.share.isUrgent = false
-        if delayed.ids.isEmpty { delayed.renewedAt = now.monotonicMilliseconds }
-        delayed.ids.insert(connection.id)
+        if delayed.all.isEmpty { delayed.renewedAt = now.monotonicMilliseconds }
+        if !exchange(&connection.share.isListed, with: true) { delayed.all.append(connection) }
         // The first identity is the address.
         let credentials = connection.credentials
         let user = credentials.first { $0.scheme != "ip" }
@@ -117,6 +126,10 @@ extension Replica {
         {
             hurry(connection)
         }
+    }
+
+    func noteHeavyWriter(_ connection: Connection) {
+        connection.share.isHeavyUntil = now.monotonicMilliseconds + WriteWindow.period
     }
 
     private func hurry(_ connection: Connection) {
@@ -164,10 +177,11 @@ extension Replica {
         let time = now.monotonicMilliseconds
         guard let due = delayed.nextDeadline, due <= time else { return }
         delayed.renewedAt = time
-        for id in delayed.ids.sorted() {
-            guard let connection = clients[id], let since = connection.share.delayedSince,
-                touch(connection)
-            else { continue }
+        for connection in exchange(&delayed.all, with: []) {
+            connection.share.isListed = connection.share.delayedSince != nil
+            guard let since = connection.share.delayedSince else { continue }
+            delayed.all.append(connection)
+            guard time - since >= DelayedConnections.interval, touch(connection) else { continue }
             connection.heardAt = time
             if time - since >= connection.timeout / 4, !connection.share.isUrgent {
                 hurry(connection)

@@ -1,3 +1,5 @@
+import AviaryRecords
+
 /// How much a server does for its clients at a time.
 ///
 /// Users cannot set these values. The simulator uses tiny ones.
@@ -9,7 +11,7 @@ package struct ShareSettings: Sendable {
     /// The same while light writers are active.
     package var narrowWindow = 256 << 10
     /// The number of connections that get their notifications in one turn.
-    package var notifiedPerTurn = 32
+    package var notifiedPerTurn = 16
 
     package init() {}
 
@@ -29,11 +31,16 @@ package struct ShareSettings: Sendable {
 /// The server counts units and not time, so that the simulator can repeat a run.
 enum Work {
     static let read = 1
-    static let write = 8
+    static let write = 2
     static let notification = 4
 
-    /// Returns the cost of request bytes: the server decodes them, and they can hold many operations.
-    static func receiving(_ byteCount: Int) -> Int { byteCount >> 7 }
+    /// Returns the cost of the bytes of a request.
+    static func receiving(_ byteCount: Int, as type: OpCode) -> Int {
+        // These requests are lists of small operations.
+        let isList =
+            type == .multi || type == .multiRead || type == .setWatches || type == .setWatches2
+        return byteCount >> (isList ? 6 : 10)
+    }
 
     /// Returns the cost of reply bytes.
     static func sending(_ byteCount: Int) -> Int { byteCount >> 9 }

@@ -14,6 +14,8 @@ struct Turns {
     }
 
     /// Beyond so many waiting connections, each gets less than a whole turn.
+    ///
+    /// It is also the most connections in one turn, because each reply costs a system call.
     private static let wholeTurnsMax = 64
 
     private let size: Int
@@ -93,6 +95,7 @@ struct Turns {
         } else if left.work > 0, let id = forWork.first() {
             forWork.remove(id)
             called = (id, .work, credit)
+            left.work -= size / Turns.wholeTurnsMax
         } else if left.room > 0, window.hasRoom, let id = forRoom.first() {
             forRoom.remove(id)
             called = (id, .room, credit)

@@ -6,10 +6,10 @@
 struct WriteWindow {
     /// The weight of a write without its bytes.
     static let baseWeight = 2 << 10
-    /// The weight up to which a connection's only write never waits for room.
+    /// The weight that a connection may have under way without waiting for room.
     static let lightWeightMax = 16 << 10
     /// The milliseconds over which the window compares light and heavy writers.
-    private static let period: Int64 = 500
+    static let period: Int64 = 250
 
     private let wide: Int
     private let narrow: Int
@@ -18,6 +18,9 @@ struct WriteWindow {
     /// The weight that heavy writers of this server have committed lately, and that of all others.
     private var recent = (heavy: 0, others: 0)
     private var periodEnd: Int64 = 0
+    /// The time until which other writers count as active.
+    private var othersActiveUntil: Int64 = 0
+    private var isNarrow = false
 
     init(_ settings: ShareSettings) {
         wide = settings.wideWindow
@@ -25,12 +28,7 @@ struct WriteWindow {
     }
 
     /// Whether a heavy writer may add a write, of any size.
-    var hasRoom: Bool {
-        // Writers that write about as much as the heavy ones need no protection.
-        let protects =
-            recent.others >= WriteWindow.baseWeight / 16 && recent.others * 4 < recent.heavy
-        return weight < (protects ? narrow : wide)
-    }
+    var hasRoom: Bool { weight < (isNarrow ? narrow : wide) }
 
     mutating func add(_ more: Int) { weight += more }
 
@@ -43,6 +41,13 @@ struct WriteWindow {
             recent = (recent.heavy >> halvings, recent.others >> halvings)
             periodEnd = now + WriteWindow.period
         }
-        if isHeavy { recent.heavy += weight } else { recent.others += weight }
+        if isHeavy {
+            recent.heavy += weight
+        } else {
+            recent.others += weight
+            othersActiveUntil = now + WriteWindow.period
+        }
+        // Writers that write about as much as the heavy ones need no protection.
+        isNarrow = now < othersActiveUntil && recent.others * 4 < recent.heavy
     }
 }

@@ -24,6 +24,7 @@ final class ClientHandler: ChannelInboundHandler {
     private var detection: Scheduled<Void>?
     private var encryption: ClientEncryption?
     private var input = Input.open
+    private var isClosed = false
     /// The bytes that the replica's half has got and not confirmed.
     private var unconfirmedInput = 0
     /// The bytes of replies that have left, and that the replica's half does not know of.
@@ -76,8 +77,13 @@ final class ClientHandler: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { perform(.reset) }
 
-    /// Reports the end, also of a channel that never became active.
-    func handlerRemoved(context: ChannelHandlerContext) {
+    func channelInactive(context: ChannelHandlerContext) { closed() }
+
+    /// Covers a channel that never became active.
+    func handlerRemoved(context: ChannelHandlerContext) { closed() }
+
+    private func closed() {
+        guard !exchange(&isClosed, with: true) else { return }
         input = .ended
         detection?.cancel()
         encryption?.end()
@@ -94,10 +100,13 @@ final class ClientHandler: ChannelInboundHandler {
 
     /// Reads from the socket again, unless too many bytes wait.
     func readOn() {
-        guard encryption?.isBusy != true else { return }
         switch input {
-        case .open: if unconfirmedInput < ClientFlow.inputMax { socket.channel.read() }
+        case .open:
+            if unconfirmedInput < ClientFlow.inputMax, encryption?.backlog == nil {
+                socket.channel.read()
+            }
         case .ending:
+            guard encryption?.isBusy != true else { return }
             input = .ended
             report(.ended)
         case .ended: break
@@ -117,6 +126,7 @@ final class ClientHandler: ChannelInboundHandler {
         let thread = HandshakeThread.all[Int(id.rawValue) % HandshakeThread.all.count]
         encryption = ClientEncryption(
             context, hello, of: self, socket.channel, on: thread, sockets.gate)
+        report(.handshakeWaits(true))
     }
 
     /// Sends messages of TLS itself.

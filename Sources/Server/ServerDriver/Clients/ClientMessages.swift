@@ -9,6 +9,8 @@ import ServerCore
 enum ClientEvent: Sendable {
     /// The first byte on a port for both protocols was that of TLS.
     case handshakeBegan
+    /// The handshake has begun or ended its wait for a thread.
+    case handshakeWaits(Bool)
     case handshakeFailed(reason: String)
     case secured(subject: String?)
     /// So many more bytes of replies have left the process.

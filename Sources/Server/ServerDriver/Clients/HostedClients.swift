@@ -69,7 +69,7 @@ final class HostedClients: ClientEventSink {
     /// Handles a batch of an I/O thread.
     func take(_ batch: ClientBatch<ClientEvent>) {
         let now = Clock.now()
-        batch.deliver(bytes: { take($0, from: $1, arrivedAt: $2, now) }, message: handle)
+        batch.deliver(bytes: { take($0, from: $1, arrivedAt: $2, now) }, message: note)
     }
 
     private func take(_ bytes: RawSpan, from id: ConnectionID, arrivedAt: Int64, _ now: Moment) {
@@ -81,6 +81,15 @@ final class HostedClients: ClientEventSink {
     }
 
     func handle(_ event: ClientEvent, of id: ConnectionID) {
+        note(event, of: id)
+        // The ends of thousands of connections take as long as their requests.
+        switch event {
+        case .ended, .closed: host.performTogether(Clock.now())
+        default: break
+        }
+    }
+
+    private func note(_ event: ClientEvent, of id: ConnectionID) {
         guard case .sent(let count) = event else { return events.append((event, id)) }
         guard let client = all[id] else { return }
         client.unsent -= count
@@ -114,6 +123,7 @@ final class HostedClients: ClientEventSink {
             case .handshakeBegan:
                 client.isShakingHands = true
                 replica.metrics.outstandingHandshakes += 1
+            case .handshakeWaits(let waits): replica.clientHandshakeWaits(id, waits, now)
             case .handshakeFailed(let reason):
                 let line = handshakeFailures.failed(
                     "the client at \(client.address?.host ?? "?")", reason,

@@ -22,9 +22,10 @@ final class ClientEncryption {
     private let refusal = CertificateRefusal()
     private unowned let handler: ClientHandler
     private var report: @Sendable (Report) -> Void = { _ in }
-    private var firstStep = 0
+    /// The number of the first step in the queue of the thread; nil after that step.
+    private var firstStep: Int?
     /// Bytes that came while the thread was busy with earlier ones.
-    private var backlog: ByteBuffer?
+    private(set) var backlog: ByteBuffer?
     /// Whether the thread has bytes that it has not handled yet.
     private(set) var isBusy = true
     private var isAgreed = false
@@ -94,6 +95,7 @@ final class ClientEncryption {
         guard !isEnded else { return }
         guard report.endsStep else { return goOn() }
         isBusy = false
+        if firstStep.take() != nil { handler.report(.handshakeWaits(false)) }
         if let bytes = report.ciphertext { handler.sendRecords(bytes) }
         guard !isEnded else { return }
         switch report.state {
@@ -119,7 +121,7 @@ final class ClientEncryption {
         if let bytes { engine.receive(bytes) }
         let handler = handler, state = engine.state
         if let bytes = engine.ciphertext.take() { handler.sendRecords(bytes) }
-        if let bytes = engine.plaintext.take() { handler.pass(bytes) }
+        if let bytes = engine.plaintext.take(), !isEnded { handler.pass(bytes) }
         switch state {
         case .shakingHands, .open: break
         case .ended: handler.inputEnded()
@@ -143,7 +145,7 @@ final class ClientEncryption {
 
     /// Gives up a handshake that the thread has not begun; returns false if it has.
     func cancel() -> Bool {
-        if !isEnded, !isAgreed, thread.cancel(firstStep) { isEnded = true }
+        if !isEnded, let firstStep, thread.cancel(firstStep) { isEnded = true }
         return isEnded
     }
 

@@ -217,6 +217,7 @@ final class ReplicaHost {
     ///
     /// Replies that leave in a row cost less: a client that has just got one is still awake.
     func performTogether(_ now: Moment) {
+        guard !isPerforming, !isStopped else { return }
         isTurnComing = true
         waitingEvents += 1
         guard waitingEvents == ReplicaHost.waitingEventsMax else { return }
