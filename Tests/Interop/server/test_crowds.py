@@ -87,6 +87,18 @@ def test_a_delay_does_not_cost_a_leaving_client_its_last_request(server):
     eventually(lambda: trees.get(other, "/")[0] == b"last", 20, "the last write")
 
 
+def test_clients_that_vanish_among_their_replies_harm_no_other_client(server, authority):
+    other = server.session(io_timeout=60)
+    trees.create(other, "/large", b"x" * 100_000)
+    for _ in range(10):
+        session = server.session(tls=tls.context(authority, authority.client))
+        session.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        for _ in range(30):
+            session.send(*get("/large"))
+        session.abandon()
+        assert trees.get(other, "/large")[0] == b"x" * 100_000
+
+
 def test_every_watcher_of_a_crowd_is_notified(server):
     writer, watchers = server.session(), [server.session() for _ in range(100)]
     for watcher in watchers:

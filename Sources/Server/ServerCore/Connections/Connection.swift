@@ -66,8 +66,10 @@ final class Connection {
         var refusal: ErrorCode?
         /// The bytes of the request if it counts as large, else 0.
         var largeSize: Int64 = 0
-        /// The weight of a write in the `WriteWindow`; 0 for other requests.
+        /// The weight of a write; 0 for other requests.
         var weight = 0
+        /// Whether the weight counts in the `WriteWindow`.
+        var isInWindow = false
     }
 
     let id: ConnectionID

@@ -59,7 +59,7 @@ extension Replica {
     func release(_ request: Connection.Outstanding, of connection: Connection) {
         connection.share.weight -= request.weight
         load.remove(request)
-        turns.window.remove(request.weight)
+        if request.isInWindow { turns.window.remove(request.weight) }
     }
 
     private func finish(

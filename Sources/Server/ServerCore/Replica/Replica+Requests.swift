@@ -93,12 +93,13 @@ extension Replica {
         _ connection: Connection, xid: Xid, _ type: OpCode, _ kind: Connection.Outstanding.Kind
     ) {
         let weight = if case .write = kind { WriteWindow.baseWeight + load.frameSize } else { 0 }
-        turns.window.add(weight)
         connection.share.weight += weight
+        let isInWindow = connection.share.weight > WriteWindow.lightWeightMax
+        if isInWindow { turns.window.add(weight) }
         connection.outstanding.append(
             Connection.Outstanding(
                 xid: xid, type: type, kind: kind, since: choice.arrivedAt,
-                largeSize: load.add(), weight: weight))
+                largeSize: load.add(), weight: weight, isInWindow: isInWindow))
         if load.isOverfull { pause(connection) }
     }
 

@@ -13,7 +13,7 @@ struct WriteWindow {
 
     private let wide: Int
     private let narrow: Int
-    /// The weight of the writes under way.
+    /// The weight of the writes under way, without the first ones of each connection.
     private(set) var weight = 0
     /// The weight that heavy writers of this server have committed lately, and that of all others.
     private var recent = (heavy: 0, others: 0)

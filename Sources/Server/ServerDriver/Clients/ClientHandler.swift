@@ -56,6 +56,8 @@ final class ClientHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let bytes = unwrapInboundIn(data)
+        // The replica must not get requests while it lends out its output. The connection is broken anyway.
+        if socket.isSending { input = .ended }
         guard input == .open else { return }
         if let encryption { return encryption.receive(bytes) }
         guard let kind = kind.take() else { return pass(bytes) }

@@ -76,6 +76,7 @@ struct ClientBatch<Message: Sendable>: Sendable {
     }
 
     var count: Int { entries.count }
+    var byteCount: Int { buffer.readableBytes }
 
     mutating func append(_ bytes: RawSpan, _ id: ConnectionID, time: Int64 = 0) {
         let start = buffer.writerIndex

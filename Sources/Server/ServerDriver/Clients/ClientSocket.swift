@@ -21,6 +21,11 @@ final class ClientSocket {
     /// The last write that the channel has not completed.
     private(set) var unsent: EventLoopFuture<Void>?
 
+    /// Whether `send` is running.
+    ///
+    /// If a write fails, the channel reads the socket inside that call.
+    private(set) var isSending = false
+
     init(of channel: any Channel) {
         self.descriptor = channel.descriptor
         self.channel = channel
@@ -38,7 +43,9 @@ final class ClientSocket {
         guard rest > 0 else { return }
         var buffer = channel.allocator.buffer(capacity: rest)
         buffer.writeBytes(bytes.extracting(last: rest))
+        isSending = true
         let written = channel.writeAndFlush(buffer)
+        isSending = false
         unsent = written
         written.assumeIsolated().whenComplete { [self] _ in
             if unsent === written { unsent = nil }

@@ -56,9 +56,14 @@ final class IOThread: ClientCommandSink {
     private let loop: any EventLoop
     private let sockets: NIOLoopBoundBox<ClientSockets>
     private var batch = ClientBatch<ClientCommand>()
+    private let doorbell: Doorbell
+    /// The bytes of replies that the thread has not passed to their sockets.
+    private let backlog = NIOLockedValueBox(0)
+    private static let backlogMax = 2 << 20
 
     init(_ number: Int, _ loop: any EventLoop, _ inbox: ClientInbox, _ gate: LoopGate) {
         self.loop = loop
+        doorbell = inbox.doorbell
         sockets = .makeBoxSendingValue(
             ClientSockets(on: loop, reportingTo: Outbox(inbox), gate), eventLoop: loop)
         loop.execute { OwnProcess.setThreadName("io-\(number)") }
@@ -87,13 +92,20 @@ final class IOThread: ClientCommandSink {
 
     func perform(_ command: ClientCommand, on id: ConnectionID) { batch.append(command, id) }
 
+    /// Whether the replica must wait for this thread; the thread rings when that is over.
+    var isBehind: Bool { backlog.withLockedValue { $0 > IOThread.backlogMax } }
+
     /// Passes the collected commands to the thread.
     func flush() {
         guard batch.count > 0 else { return }
-        loop.execute { [sockets, batch = exchange(&batch, with: ClientBatch())] in
+        backlog.withLockedValue { $0 += batch.byteCount }
+        loop.execute {
+            [sockets, backlog, doorbell, batch = exchange(&batch, with: ClientBatch())] in
             let sockets = sockets.value
             batch.deliver(
                 bytes: { bytes, id, _ in sockets.send(bytes, to: id) }, message: sockets.perform)
+            let before = backlog.withLockedValue { exchange(&$0, with: $0 - batch.byteCount) }
+            if before > IOThread.backlogMax { doorbell.ring() }
         }
     }
 }

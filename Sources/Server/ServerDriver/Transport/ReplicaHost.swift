@@ -139,12 +139,14 @@ final class ReplicaHost {
         return threads[lastThread]
     }
 
+    private var isAnyThreadBehind: Bool { threads.contains { $0.isBehind } }
+
     /// Serves the clients that wait, after the loop has read all sockets that were ready.
     func takeTurn() {
         guard !isStopped else { return }
         readingSince = nil
         if !threads.isEmpty { for batch in inbox?.take() ?? [] { clients.take(batch) } }
-        replica.beginTurn()
+        if !isAnyThreadBehind { replica.beginTurn() }
         clients.beginTurn()
         if replica.wantsTurn {
             isPerforming = true
@@ -194,7 +196,9 @@ final class ReplicaHost {
         disk?.release()
         isPerforming = false
         scheduleDeadline()
-        guard !isTurnComing, replica.wantsTurn || clients.wantsTurn else { return }
+        guard !isTurnComing, replica.wantsTurn || clients.wantsTurn, !isAnyThreadBehind else {
+            return
+        }
         isTurnComing = true
         inbox?.doorbell.ring()
     }
