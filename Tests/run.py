@@ -118,7 +118,7 @@ def pytest(binary: pathlib.Path, part: str, *words: str) -> Command:
 
 def downloads() -> Command:
     """What only long tests need. A test in a network of its own could not download it."""
-    words = "from harness import browser, cleanroom; cleanroom.prepare(); browser.prepare()"
+    words = "from harness import browser, cleanroom, clickhouse; cleanroom.prepare(); browser.prepare(); clickhouse.prepare()"
     return [str(PYTEST.with_name("python")), "-c", words], {"PYTHONPATH": str(INTEROP)}
 
 
