@@ -26,6 +26,7 @@ import sys
 
 import crowds
 import figures
+import keeper
 import large
 from figures import Figure
 from peers import JAVA_OPTIONS, Peers, places
@@ -44,8 +45,8 @@ SHOWN = ("get, 16 requests at a time: requests a second", "get, one at a time: r
          "the leader's process is killed: next write", "the leader is frozen: next write", "memory of a znode with 100 bytes")
 # The spread of a figure that is measured only once, such as memory.
 LONE_SPREAD = 0.05
-ROWS = {**figures.ALL, **crowds.ALL, **large.ALL}
-GROUPS = {"crowds": [*crowds.ALL, "million"],
+ROWS = {**figures.ALL, **crowds.ALL, **large.ALL, **keeper.ALL}
+GROUPS = {"crowds": [*crowds.ALL, "million"], "clickhouse": [*keeper.ALL],
           **{group: [name for name in crowds.ALL if name.startswith(f"{group}-")] for group in ("storm", "beside", "alone", "thread")}}
 NAME_WIDTH = 90
 
@@ -152,7 +153,7 @@ def main() -> int:
     parser.add_argument("--check", action="store_true")
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
-    names = options.figures or [*figures.ALL, *([] if options.write or options.check else ["crowds"])]
+    names = options.figures or [*figures.ALL, *([] if options.write or options.check else ["crowds", "clickhouse"])]
     wanted = [row for name in names for row in GROUPS.get(name, [name])]
     if unknown := [name for name in wanted if name not in ROWS]:
         parser.error(f"no figure {unknown[0]}; there are: {' '.join([*ROWS, *GROUPS])}")
