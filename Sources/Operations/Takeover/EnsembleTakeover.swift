@@ -117,6 +117,14 @@ package final class EnsembleTakeover {
             "\(roll.spec.name) has no leader, or its servers do not answer to srvr: add it to their "
                 + "4lw.commands.whitelist")
         guard let plan = try await make() else { throw silence }
+        if product == .apache, !plan.entries.isEmpty {
+            note(
+                """
+                aviary: if ClickHouse uses this ensemble, it loses the extensions of its Keeper. \
+                Refreshable views in Replicated databases and transactions stop, and a ClickHouse with \
+                use_xid_64 or pass_opentelemetry_tracing_context cannot connect. All data stays
+                """)
+        }
         let before = roll.left
         guard let (lines, obstacle) = try hosts?.survey(roll) else { return (plan, nil) }
         for line in lines { note(Message(line)) }

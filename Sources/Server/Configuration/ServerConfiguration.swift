@@ -166,6 +166,10 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var recordsClients = true
     /// The number of I/O threads (`aviary.ioThreads`); nil to follow the cores.
     package var ioThreadCount: Int?
+    /// Whether ClickHouse gets the extensions of its Keeper (`aviary.keeperExtensions`).
+    package var hasKeeperExtensions = true
+    /// The availability zone of this server, for ClickHouse (`aviary.zone`).
+    package var zone: String?
     /// The duration from which a request counts as slow (`aviary.slowRequestMs`); 0 is never.
     package var slowRequestMilliseconds: Int64 = 1000
     /// The collector that gets the spans of requests (`aviary.otlpEndpoint`); nil if there is none.

@@ -40,6 +40,8 @@ struct PeerContext {
     var signReaders: Set<ServerID> = []
     var silences = SilenceHistory()
     var lostLeader: LostLeader?
+    /// What the last leader has said with UPTODATE: see `QuorumSettings.resolvesExtendedWrites`.
+    var leaderResolvesExtendedWrites = false
 
     /// Servers of other ensembles, or from before a recovery, that were already reported in the log.
     private var strangers: Set<ServerID> = []

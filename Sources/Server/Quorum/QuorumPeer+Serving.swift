@@ -3,6 +3,9 @@ package import AviaryRecords
 // Calls from the replica while it serves clients.
 
 extension QuorumPeer {
+    /// Whether the leader of this learner accepts the extended writes of ClickHouse Keeper.
+    package var leaderResolvesExtendedWrites: Bool { context.leaderResolvesExtendedWrites }
+
     // MARK: While leading
 
     /// The zxid that the next proposal must have.

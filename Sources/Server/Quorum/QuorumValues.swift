@@ -66,6 +66,8 @@ package struct QuorumSettings: Equatable, Sendable {
     package var observerReconnectDelay: Int64 = 0
     /// Whether this server keeps a log on disk while it is an observer.
     package var observersKeepLog = true
+    /// Whether this server, as a leader, accepts the extended writes of ClickHouse Keeper.
+    package var resolvesExtendedWrites = false
     /// How long to keep dialing a leader that refuses connections, in milliseconds.
     package var leaderPatience: Int64 = 1000
     /// The time, in milliseconds, after which a leader without a settled epoch gives up as soon as

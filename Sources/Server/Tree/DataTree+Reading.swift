@@ -44,6 +44,12 @@ extension DataTree {
         slab.writeChildren(of: index, to: &writer)
     }
 
+    /// Returns the children, the newest first.
+    package func children(of index: ZnodeIndex) -> [ZnodeIndex] {
+        guard let first = slab[index].firstChild.asOptional else { return [] }
+        return Array(sequence(first: first) { self.slab[$0].nextSibling.asOptional })
+    }
+
     /// Returns the names of the children, sorted.
     package func childNames(of index: ZnodeIndex) -> [ByteString] {
         slab.copyChildNames(of: index).sorted()

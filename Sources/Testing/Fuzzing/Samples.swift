@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import ServerCore
 import Simulation
 
 // Valid samples of the protocols, as starting points for the mutator.
@@ -17,7 +18,39 @@ enum ClientFrames {
     /// The first byte decides how the rest is split.
     static let seeds: [[UInt8]] =
         [[0] + hello, [0] + Array("mntr".utf8), [7] + hello + all.flatMap { $0 }]
-        + all.map { [0] + hello + $0 }
+        + all.map { [0] + hello + $0 } + ofKeeper
+
+    /// Requests in Keeper's dialect, and a connection with wide xids and tracing contexts.
+    private static var ofKeeper: [[UInt8]] {
+        let flags = WatchableRequest(path: "/keeper/feature_flags", watch: false)
+        let writes: [OpCode] = [
+            .createIfNotExists, .checkStat, .removeRecursive, .tryRemove, .checkNotExists,
+        ]
+        let reads: [OpCode] = [.filteredList, .listWithData, .listRecursive]
+        let singles = (writes + reads).map { type in
+            request(type) { KeeperSamples.write(type, "/a", [1], to: &$0) }
+        }
+        let multis = [(OpCode.multi, writes), (.multiRead, reads)].map { type, parts in
+            request(type) { writer in
+                for part in parts {
+                    MultiHeader(type: part, error: ErrorCode(rawValue: -1)).write(to: &writer)
+                    KeeperSamples.write(part, type == .multi ? "/a" : "/", [1], to: &writer)
+                }
+                MultiHeader.end.write(to: &writer)
+            }
+        }
+        let wide = frame { writer in
+            writer.writeInt64(1 << 40)
+            writer.writeInt32(OpCode.getData.rawValue)
+            flags.write(to: &writer)
+        }
+        let start: [[UInt8]] = [[7], hello, request(.getData) { flags.write(to: &$0) }, all[0]]
+        let traced: [[UInt8]] = [
+            [7, 0, 0, 0, 45, 0, 0, 0, 12, 1, 0], Array(hello[8...]), wide, [1],
+            Array("a\n1\n\n1\n".utf8), wide, [0],
+        ]
+        return (singles + multis).map { Array(start.joined()) + $0 } + [Array(traced.joined())]
+    }
 
     private static let all: [[UInt8]] = [
         request(.create) {

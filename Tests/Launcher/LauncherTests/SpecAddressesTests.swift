@@ -127,3 +127,7 @@ extension EnsembleSpec {
         "4lw.commands.whitelist", ServerFolder.formerWords, ServerFolder.words)
     #expect(change.isOfWordsAlone)
 }
+
+@Test func `a server learns its zone from the spec`() throws {
+    #expect(keys(try spec("servers:\n  - {id: 1, zone: north}\n")).contains("aviary.zone=north"))
+}

@@ -49,3 +49,12 @@ func `voters leave a silent leader early, and only such a leader`() {
 func `servers with the id 0 or ids above 255 keep all promises`(seed: UInt64) {
     #expect(EnsembleSimulation(seed: seed, naming: .wide).run() == nil)
 }
+
+@Test(.enabled(if: Part.has(0)))
+func `clients keep their guarantees with tiny turns and extended writes`() {
+    let simulation = EnsembleSimulation(seed: 19)
+    #expect(simulation.run() == nil)
+    for name in ["client delayed", "extended write"] {
+        #expect(simulation.counts[name, default: 0] > 0, "\(name)")
+    }
+}

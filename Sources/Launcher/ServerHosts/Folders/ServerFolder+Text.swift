@@ -15,6 +15,11 @@ extension ServerFolder {
     /// No server restarts only because the list has changed.
     static let formerWords = "srvr,ruok,mntr,isro,envi,conf,stat,cons,dirs,wchs"
 
+    /// The key for the zone.
+    ///
+    /// Only ClickHouse reads it, so a server gets a new zone at its next start and does not restart for it.
+    static let zoneKey = "aviary.zone"
+
     /// Returns the text, which names `dynamicFile` as the file with the members.
     func configurationText(membersIn dynamicFile: String) -> String {
         var keys = [
@@ -33,6 +38,9 @@ extension ServerFolder {
             ConfigEntry(key: "autopurge.purgeInterval", value: "24"),
         ]
         keys += given + portKeys
+        if let zone = server.zone {
+            keys.append(ConfigEntry(key: ServerFolder.zoneKey, value: zone))
+        }
         keys += spec.tls?.keys(folder: tlsPath, config: spec.config + server.config) ?? []
         if hasOwner, requiresOtherLogin {
             keys.append(ConfigEntry(key: ObservedServer.admissionKey, value: "true"))

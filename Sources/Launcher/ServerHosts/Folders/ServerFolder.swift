@@ -153,7 +153,7 @@ package struct ServerFolder: Sendable {
         let wanted = PropertiesFile(configurationText)
         let found = PropertiesFile(String(decoding: bytes, as: UTF8.self))
         let keys = Set((wanted.entries + found.entries).map(\.key)).subtracting([
-            "dynamicConfigFile"
+            "dynamicConfigFile", ServerFolder.zoneKey,
         ])
         return keys.filter { key in
             let change = SettingChange(key, found[key]?.value, wanted[key]?.value)
@@ -174,7 +174,7 @@ package struct ServerFolder: Sendable {
         let bytes = (try? AtomicFile.read(stampPath, in: fileSystem)) ?? nil
         if let bytes {
             return SettingChange.between(stamp: String(decoding: bytes, as: UTF8.self), stamp)
-                .filter { !$0.isOfWordsAlone }.summarizingTLS()
+                .filter { !$0.isOfWordsAlone && $0.key != ServerFolder.zoneKey }.summarizingTLS()
         }
         // Launchers before the first roll left no stamp. They started servers from their own binary.
         return SettingChange.between(stamp: "", source(server.binary))

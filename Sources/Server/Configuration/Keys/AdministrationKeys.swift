@@ -88,6 +88,8 @@ extension ConfigurationKey {
             "IPAuthenticationProvider.usexforwardedfor", \.admin.trustsForwardedFor),
         .lenientFlag("audit.enable", \.isAudited),
         .flag("aviary.recordClients", \.recordsClients),
+        .flag("aviary.keeperExtensions", \.hasKeeperExtensions),
+        .text("aviary.zone", \.zone),
         .number("aviary.ioThreads", 0...64) { $0.ioThreadCount = Int($1) },
         .number("aviary.slowRequestMs", .fromZero) { $0.slowRequestMilliseconds = $1 },
         ConfigurationKey("aviary.otlpEndpoint") { $0.readCollector($1.value.trimmed, $1) },

@@ -243,6 +243,8 @@ extension Learner {
         _ packet: QuorumPacket, _ epoch: Epoch, _ context: inout PeerContext
     ) {
         if packet.kind == .upToDate {
+            context.leaderResolvesExtendedWrites =
+                packet.data?.starts(with: QuorumPacket.extendedWritesMark) ?? false
             receivedUpToDate(epoch, &context)
         } else {
             receivedProposalOrCommit(packet, &context)

@@ -115,11 +115,24 @@ extension LearnerMaster {
 
     /// Sends UPTODATE, after everything that was committed.
     mutating func welcome(at index: Int, _ context: inout PeerContext) {
-        context.effects.send(learners[index].link, .upToDate, .none)
+        // A follower passes on to its observers what its leader has said.
+        let isExtended =
+            if Self.self == ObserverMaster.self { context.leaderResolvesExtendedWrites } else {
+                context.settings.resolvesExtendedWrites
+            }
+        let data = isExtended ? QuorumPacket.extendedWritesMark : nil
+        context.effects.send(learners[index].link, QuorumPacket(.upToDate, zxid: .none, data: data))
         learners[index].phase = .serving
         // The learner may have waited long for the quorum, so its silence counts from now.
         learners[index].lastHeard = context.now
     }
+}
+
+extension QuorumPacket {
+    /// The data of UPTODATE from a leader that accepts extended writes.
+    ///
+    /// Apache ZooKeeper and earlier releases of Aviary send no data there, and ignore it.
+    static let extendedWritesMark = Array("KEEP".utf8)
 }
 
 extension Proposal {

@@ -45,7 +45,7 @@ extension OpCode {
     /// one.
     func path(in body: RawSpan) -> Path? {
         var reader = JuteReader(body)
-        switch self {
+        switch ordinary {
         case .create, .create2, .createContainer, .createTTL, .delete, .exists, .getData, .setData,
             .getACL, .setACL, .getChildren, .getChildren2, .sync, .addWatch, .checkWatches,
             .removeWatches, .getAllChildrenNumber:
@@ -61,7 +61,7 @@ extension OpCode {
 
     /// The name of the request in the client libraries.
     package var name: String {
-        switch self {
+        switch ordinary {
         case .create, .create2: "create"
         case .createContainer: "createContainer"
         case .createTTL: "createTTL"

@@ -23,7 +23,11 @@ struct AuditEntry: Equatable {
             return [AuditEntry(operation: "setAcl", path: path, acl: text(of: acl ?? []))]
         case .reconfig: return [AuditEntry(operation: "reconfig")]
         case .multi(let requests): return requests.flatMap(list)
-        case .check, .createSession, .closeSession, .deleteContainer, .unreadable: return []
+        case .extended(.createIfNotExists(let create)): return list(of: .create(create))
+        case .extended(.removeRecursive(let path, _)), .extended(.tryRemove(let path, _)):
+            return list(of: .delete(path, version: -1))
+        case .extended, .check, .createSession, .closeSession, .deleteContainer, .unreadable:
+            return []
         }
     }
 
@@ -76,7 +80,9 @@ extension Replica {
         let who =
             "session=\(connection.session)\tuser="
             + AuditEntry.onOneLine((users + [address]).joined(separator: ",")) + "\tip=\(address)"
-        if case .multi(let results) = applied.result, results.contains(where: \.isError) {
+        if code == .ok, case .multi(let results) = applied.result,
+            results.contains(where: \.isError)
+        {
             let failed = AuditEntry(operation: "multiOperation")
             return log([failed], who, hasSucceeded: false)
         }

@@ -50,6 +50,8 @@ final class Connection {
             ///
             /// Its answer is already known.
             case failed(ErrorCode, zxid: Zxid?)
+            /// The same for a multi that is too large: ClickHouse expects an error for each operation.
+            case oversized(operationCount: Int)
         }
 
         let xid: Xid
@@ -70,6 +72,8 @@ final class Connection {
         var weight = 0
         /// Whether the weight counts in the `WriteWindow`.
         var isInWindow = false
+        /// The operations of a write in Keeper's dialect.
+        var extended: ExtendedMulti?
     }
 
     let id: ConnectionID
@@ -81,6 +85,9 @@ final class Connection {
     /// Whether the TLS handshake waits behind those of other clients.
     var isHandshakeWaiting = false
     var state = State.fresh
+    var dialect = Dialect.unknown
+    /// The state between the frames of a ClickHouse; nil for other clients.
+    var framing: KeeperFraming?
     /// The rights of the connection.
     ///
     /// A visitor becomes a client when there is room for one.

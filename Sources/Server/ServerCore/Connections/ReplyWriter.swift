@@ -35,10 +35,10 @@ extension JuteWriter {
     ///
     /// A `timeout` of 0 tells the client that the session has expired.
     mutating func writeConnectResponse(
-        timeout: Int32, session: SessionID, password: [UInt8], isReadOnly: Bool?
+        version: Int32, timeout: Int32, session: SessionID, password: [UInt8], isReadOnly: Bool?
     ) {
         let start = beginFrame()
-        writeInt32(0)
+        writeInt32(version)
         writeInt32(timeout)
         writeInt64(session.rawValue)
         writeBuffer(password)

@@ -40,7 +40,7 @@ struct OperationCounts {
 
     @inline(__always)
     func add(_ type: OpCode) {
-        let place = Int(type.rawValue) - OperationCounts.typeMin
+        let place = Int(type.ordinary.rawValue) - OperationCounts.typeMin
         guard place >= 0, place < OperationCounts.typeCount else { return }
         unsafe counts[place] &+= 1
     }

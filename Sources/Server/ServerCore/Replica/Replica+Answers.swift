@@ -27,6 +27,15 @@ extension Replica {
                 answerRead(head.xid, head.type, &reader, connection, since: head.since)
                 account(forAnswerTo: head.type, connection) { head.type.path(in: body.rawSpan) }
                 if head.type == .closeSession { return localSessionClosed(connection) }
+            case .oversized(let count):
+                dequeue(connection)
+                let start = connection.output.beginReply(head.xid, zxid: lastZxid, .ok)
+                let codes: [ErrorCode] = (0..<count).map {
+                    $0 == 0 ? .badArguments : .runtimeInconsistency
+                }
+                MultiReply.write(
+                    codes.map { .error($0) }, of: codes.map { .error($0) }, to: &connection.output)
+                finish(start, head, connection, isRefused: true)
             case .failed(let code, let zxid):
                 dequeue(connection)
                 let start = connection.output.beginReply(head.xid, zxid: zxid ?? lastZxid, code)
@@ -125,18 +134,29 @@ extension Replica {
             if header.type == .closeSession { close(connection) }
             return
         }
+        if let multi = head.extended, retries(multi, after: transaction, connection) { return }
         dequeue(connection)
         if case .error(.sessionMoved) = transaction.body { return close(connection) }
         var code: ErrorCode = if case .error(let code) = transaction.body { code } else { .ok }
+        let failure = head.extended?.failure(in: transaction.body)
+        if head.type != .multi, let failure { code = failure.code }
         if let refusal = head.refusal, code != .ok { code = refusal }
         let start = connection.output.beginReply(head.xid, zxid: header.zxid, code)
-        if code == .ok { writeResult(applied, transaction, of: head.type, to: &connection.output) }
+        var audited = head.audited
+        if let multi = head.extended, failure == nil, case .multi(let bodies) = transaction.body,
+            case .multi(let results) = applied.result
+        {
+            multi.writeReply(head.type, results, of: bodies, to: &connection.output)
+            if audited != nil { audited = AuditEntry.list(of: .multi(multi.performed(by: bodies))) }
+        } else if code == .ok {
+            writeResult(applied, transaction, of: head.type, to: &connection.output)
+        }
         connection.output.endFrame(start)
         answered(
             head.type, since: head.since, zxid: header.zxid, from: start, connection,
             isRefused: code != .ok)
         account(forAnswerTo: head.type, connection) { transaction.body.changedPath }
-        if let entries = head.audited { audit(entries, code, applied, connection) }
+        if let audited { audit(audited, code, applied, connection) }
         if choice.isPending { traceWrite(head.type, transaction, connection) }
         if header.type == .closeSession { return close(connection) }
         answerReady(connection)
@@ -151,7 +171,8 @@ extension Replica {
         _ header: TransactionHeader, of request: Connection.Outstanding
     ) -> Bool {
         guard case .write = request.kind, request.xid == header.cxid,
-            header.type == request.type || header.type == .error
+            header.type == (request.extended == nil ? request.type : .multi)
+                || header.type == .error
         else { return false }
         return !isPrimary || request.zxid == header.zxid
     }
@@ -176,17 +197,22 @@ enum MultiReply {
     static func write(
         _ results: [TransactionResult], of bodies: [TransactionBody], to output: inout JuteWriter
     ) {
-        for (result, body) in zip(results, bodies) {
-            if case .error(let code) = result {
-                MultiHeader(type: .error, error: code).write(to: &output)
-                output.writeInt32(code.rawValue)
-            } else {
-                let type = replyType(of: body.type)
-                MultiHeader(type: type, error: .ok).write(to: &output)
-                writePayload(result, of: type, to: &output)
-            }
-        }
+        for (result, body) in zip(results, bodies) { write(result, of: body, to: &output) }
         MultiHeader.end.write(to: &output)
+    }
+
+    /// Writes the result of one operation, with its header.
+    static func write(
+        _ result: TransactionResult, of body: TransactionBody, to output: inout JuteWriter
+    ) {
+        if case .error(let code) = result {
+            MultiHeader(type: .error, error: code).write(to: &output)
+            output.writeInt32(code.rawValue)
+        } else {
+            let type = replyType(of: body.type)
+            MultiHeader(type: type, error: .ok).write(to: &output)
+            writePayload(result, of: type, to: &output)
+        }
     }
 
     /// Returns the type in the reply: all newer kinds of create are answered as `create2`.

@@ -147,13 +147,21 @@ extension Replica {
                 throttle(connection)
                 break
             }
+            let framing = connection.state == .established ? connection.framing : nil
+            if let framing {
+                let isAtFrame = skipToFrame(&reader, framing, connection)
+                consumed = reader.offset
+                guard isAtFrame else { break }
+            }
             guard let length = frameLength(&reader, connection),
                 !waitsForLeader(connection)
             else { break }
             guard reader.remaining >= length, let frame = try? reader.readSpan(count: length)
             else { break }
             if connection.state == .established,
-                !admits(frame, of: connection, allowance: allowance)
+                !admits(
+                    frame.extracting(droppingFirst: framing?.xidPadding ?? 0), of: connection,
+                    allowance: allowance)
             {
                 break
             }
@@ -203,7 +211,8 @@ extension Replica {
             return nil
         }
         guard hasClientPlace(connection) else { return nil }
-        guard length >= 0, length <= settings.requestSizeMax else {
+        // In Keeper's dialect, `skipToFrame` has checked the length.
+        guard length >= 0, length <= settings.requestSizeMax || connection.dialect == .keeper else {
             logClosing(
                 connection, "request size",
                 "its request has \(length) bytes, but the limit is \(settings.requestSizeMax) "
@@ -215,7 +224,8 @@ extension Replica {
             close(connection)
             return nil
         }
-        return Int(length)
+        return connection.state == .fresh
+            ? handshakeLength(Int(length), reader, connection) : Int(length)
     }
 
     private func receivedFrame(_ frame: RawSpan, _ connection: Connection) {
@@ -227,13 +237,15 @@ extension Replica {
                 account(for: frame, .createSession, connection)
             }
         case .established:
-            guard let xid = try? reader.readInt32(), let code = try? reader.readInt32() else {
-                return close(connection)
-            }
-            let type = OpCode(rawValue: code)
-            receivedRequest(Xid(xid), type, &reader, connection)
+            let header =
+                if let framing = connection.framing { try? framing.readHeader(&reader) } else {
+                    try? RequestHeader(from: &reader)
+                }
+            guard let header else { return close(connection) }
+            let padding = reader.offset - 8
+            receivedRequest(header.xid, header.type, &reader, connection)
             if accounting.isChosen(received: frame.byteCount) {
-                account(for: frame, type, connection)
+                account(for: frame.extracting(padding...), header.type, connection)
             }
         // Nothing is read while a session is being established, or after closing.
         case .establishing, .closing: break

@@ -13,6 +13,11 @@ extension Replica {
     ) {
         let request = copy reader
         defer { if choice.isPending { traceRead(type, request, connection) } }
+        if connection.dialect == .keeper,
+            answerKeeperRead(xid, type, &reader, connection, since: since)
+        {
+            return
+        }
         // The common reads have the lowest opcodes, so one comparison separates them from the rare
         // ones.
         if type.rawValue > OpCode.getChildren2.rawValue {
@@ -29,7 +34,7 @@ extension Replica {
         answered(type, since: since, zxid: lastZxid, from: start, connection)
     }
 
-    private func writeRead(
+    func writeRead(
         _ type: OpCode, _ reader: inout JuteReader, _ connection: Connection
     ) throws(ErrorCode) {
         switch type {

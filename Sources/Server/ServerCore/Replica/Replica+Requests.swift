@@ -15,13 +15,15 @@ extension Replica {
         // Negative xids belong to internal requests of the client library, such as pings. They are
         // not recorded.
         if xid.rawValue >= 0 { connection.statistics.lastXid = xid }
+        if connection.dialect == .unknown { chooseDialect(type, reader, connection) }
+        let isKeeper = connection.dialect == .keeper
         if type != .auth, type != .sasl {
             guard isAdmitted(xid, connection), touch(connection) else { return }
+            if !isKeeper, type.isExtendedWrite { return refuse(xid, type, connection) }
             if isReadOnly, refuseInReadOnlyMode(xid, type, connection) { return }
             if hasWaitedTooLong(type, connection) {
                 metrics.add(.throttledOps)
-                enqueue(connection, xid: xid, type, .failed(.throttledOp, zxid: nil))
-                return answerReady(connection)
+                return refuse(xid, type, with: .throttledOp, connection)
             }
         }
         switch type {
@@ -35,6 +37,10 @@ extension Replica {
             read(xid, type, &reader, connection)
         case .notification: refuse(xid, type, connection)
         default:
+            if isKeeper, type.isExtendedRead { return read(xid, type, &reader, connection) }
+            if isKeeper, type == .multi || type == .check || type.isExtendedWrite {
+                return receivedKeeperWrite(xid, type, &reader, connection)
+            }
             guard WriteRequest.isWrite(type) else { return refuse(xid, type, connection) }
             receivedWrite(xid, type, &reader, connection)
         }
@@ -89,6 +95,12 @@ extension Replica {
         answerReady(connection)
     }
 
+    /// Answers a request with an error, after the requests before it.
+    func refuse(_ xid: Xid, _ type: OpCode, with code: ErrorCode, _ connection: Connection) {
+        enqueue(connection, xid: xid, type, .failed(code, zxid: nil))
+        answerReady(connection)
+    }
+
     func enqueue(
         _ connection: Connection, xid: Xid, _ type: OpCode, _ kind: Connection.Outstanding.Kind
     ) {
@@ -112,8 +124,7 @@ extension Replica {
             var inner = JuteReader(body.rawSpan)
             path = try inner.readString()
         } catch {
-            enqueue(connection, xid: xid, .sync, .failed(.marshallingError, zxid: nil))
-            return answerReady(connection)
+            return refuse(xid, .sync, with: .marshallingError, connection)
         }
         enqueue(connection, xid: xid, .sync, .sync(path: path, isDone: role == .standalone))
         if role != .standalone {
@@ -133,39 +144,42 @@ extension Replica {
         } catch {
             // A write that cannot be decoded gets no transaction: it must not affect the order of
             // zxids.
-            enqueue(connection, xid: xid, type, .failed(.marshallingError, zxid: nil))
-            return answerReady(connection)
+            return refuse(xid, type, with: .marshallingError, connection)
         }
-        var refusal: ErrorCode?
-        if connection.isLocal {
-            if type == .closeSession { return closeLocalSession(xid, connection) }
-            if request.createsEphemeral {
-                if settings.localSessionsUpgradingEnabled {
-                    upgradeSession(of: connection)
-                } else {
-                    refusal = .ephemeralOnLocalSession
-                }
-            }
-        }
-        enqueue(connection, xid: xid, type, .write)
-        if settings.isAudited {
-            connection.outstanding[connection.outstanding.count - 1].audited =
-                AuditEntry.list(of: request)
-        }
-        if let refusal {
-            connection.outstanding[connection.outstanding.count - 1].refusal = refusal
-        }
-        if isPrimary {
-            let zxid = propose(
-                request, type: type, session: connection.session, xid: xid,
-                credentials: connection.credentials, owner: .local)
-            connection.outstanding[connection.outstanding.count - 1].zxid = zxid
-        } else {
-            let body = (try? whole.readBytes(count: whole.remaining)) ?? []
-            forward(xid, type, body, connection)
+        if connection.isLocal, type == .closeSession { return closeLocalSession(xid, connection) }
+        if beginWrite(request, xid, type, connection) {
+            forward(xid, type, (try? whole.readBytes(count: whole.remaining)) ?? [], connection)
         }
         // Requests that a client has pipelined after a close get no answer.
         if type == .closeSession { pause(connection) }
+    }
+
+    /// Queues a write, and proposes it if this server can; returns whether the caller must forward it.
+    func beginWrite(
+        _ request: WriteRequest, _ xid: Xid, _ type: OpCode, _ connection: Connection,
+        extended: ExtendedMulti? = nil
+    ) -> Bool {
+        var refusal: ErrorCode?
+        if connection.isLocal, request.createsEphemeral {
+            if settings.localSessionsUpgradingEnabled {
+                upgradeSession(of: connection)
+            } else {
+                refusal = .ephemeralOnLocalSession
+            }
+        }
+        enqueue(connection, xid: xid, type, .write)
+        let last = connection.outstanding.count - 1
+        if settings.isAudited {
+            connection.outstanding[last].audited = AuditEntry.list(of: request)
+        }
+        if let refusal { connection.outstanding[last].refusal = refusal }
+        if let extended { connection.outstanding[last].extended = extended }
+        guard isPrimary else { return true }
+        let zxid = propose(
+            request, type: type, session: connection.session, xid: xid,
+            credentials: connection.credentials, owner: .local)
+        connection.outstanding[last].zxid = zxid
+        return false
     }
 
     func forward(_ xid: Xid, _ type: OpCode, _ body: [UInt8], _ connection: Connection) {

@@ -8,7 +8,7 @@ import Storage
 
 extension Replica {
     func receivedConnectRequest(_ reader: inout JuteReader, _ connection: Connection) {
-        guard isServing, let request = try? ConnectRequest(from: &reader) else {
+        guard isServing, let request = readHandshake(&reader, connection) else {
             return close(connection)
         }
         guard admitsHandshake(request) else {
@@ -104,7 +104,7 @@ extension Replica {
 
     func refuseSession(_ connection: Connection) {
         connection.output.writeConnectResponse(
-            timeout: 0, session: .none,
+            version: connection.framing?.version ?? 0, timeout: 0, session: .none,
             password: Array(repeating: 0, count: SessionPassword.size),
             isReadOnly: connection.wantsReadOnlyByte ? isReadOnly : nil)
         output.mark(connection)
@@ -148,7 +148,8 @@ extension Replica {
         }
         record(.connected, connection)
         connection.output.writeConnectResponse(
-            timeout: connection.timeout, session: session,
+            version: connection.framing?.version ?? 0, timeout: connection.timeout,
+            session: session,
             password: SessionPassword.make(for: session),
             isReadOnly: connection.wantsReadOnlyByte ? isReadOnly : nil)
         connection.statistics.lastOperation = .createSession

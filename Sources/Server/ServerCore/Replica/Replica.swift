@@ -152,7 +152,12 @@ package final class Replica {
             if connection.session != .none {
                 metrics.add(.responseBytes, connection.output.bytes.byteCount)
             }
-            body(connection.id, connection.output.bytes)
+            if let framing = connection.framing, framing.hasWideXids {
+                let widened = framing.widened(connection.output.bytes)
+                body(connection.id, widened.bytes)
+            } else {
+                body(connection.id, connection.output.bytes)
+            }
             // A large answer must not occupy its memory for the rest of the connection's life.
             connection.output.removeAll(keepingAtMost: Connection.outputKept)
         }

@@ -35,6 +35,10 @@ package struct ReplicaSettings: Sendable {
     package var outstandingRequestsMax: Int = 1000
     /// Whether clients may create TTL znodes (`extendedTypesEnabled`).
     package var extendedTypesEnabled = false
+    /// Whether clients can ask for Keeper's dialect (`aviary.keeperExtensions`).
+    package var hasKeeperExtensions = true
+    /// The availability zone of this server (`aviary.zone`).
+    package var zone: String?
     /// Whether hard limits of quotas refuse writes (`enforceQuota`).
     package var enforcesQuotas = false
     /// The most reads in one multiRead (`multiRead.maxOps`); nil is no limit.

@@ -37,6 +37,10 @@ struct PendingChanges {
     private var birthOwners = Deque<(zxid: Zxid, owner: Int64)>()
     /// While a multi is prepared: the state to restore if it fails.
     private var undo: [(path: Path, before: PendingZnode?)]?
+    /// While a multi is prepared: the changed paths by their parent, up to a place in `order`.
+    ///
+    /// Only `children` fills it, because few requests need it.
+    private var families: (children: [Path?: Set<Path>], end: Int) = ([:], 0)
     private var digestBeforeMulti: UInt64 = 0
     private var orderCountBeforeMulti = 0
     /// The digest of the tree after all proposed transactions.
@@ -55,6 +59,21 @@ struct PendingChanges {
             childCount: Int32(truncatingIfNeeded: tree.childCount(of: index)),
             dataCount: tree.dataLength(of: index), zxid: .zero,
             digest: tree.digest(of: index))
+    }
+
+    /// Returns the `count` children that a znode will have, sorted; only inside a multi.
+    mutating func children(of parent: Path, count: Int, in tree: DataTree) -> [Path] {
+        let applied = tree.find(parent).map(tree.children)?.map(tree.path) ?? []
+        var all = Set(applied.filter { znodes[$0]?.exists ?? true })
+        guard all.count < count else { return all.sorted() }
+        for (_, path) in order[max(orderStart, families.end)...] {
+            families.children[path.parent, default: []].insert(path)
+        }
+        families.end = order.count
+        for path in families.children[parent] ?? [] where znodes[path]?.exists == true {
+            all.insert(path)
+        }
+        return all.sorted()
     }
 
     /// Prepares for the first change of a transaction.
@@ -90,6 +109,7 @@ struct PendingChanges {
     mutating func endMulti(succeeded: Bool) {
         let changes = undo ?? []
         undo = nil
+        families = ([:], 0)
         if succeeded { return }
         for change in changes.reversed() { znodes[change.path] = change.before }
         digest = digestBeforeMulti

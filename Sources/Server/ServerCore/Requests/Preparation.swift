@@ -55,6 +55,7 @@ struct Preparation {
         case .closeSession: return prepareCloseSession(context)
         case .reconfig(let change): return try prepareReconfig(change, context)
         case .deleteContainer(let path): return try prepareDeleteContainer(path, context)
+        case .extended(let write): return try prepareExtended(write, context)
         case .unreadable: throw .marshallingError
         }
     }
@@ -95,7 +96,7 @@ struct Preparation {
 
     // MARK: Single operations
 
-    private mutating func prepareDelete(
+    mutating func prepareDelete(
         _ path: Path?, _ version: Int32, _ context: Context
     ) throws(ErrorCode) -> TransactionBody {
         guard let path else { throw .marshallingError }
@@ -225,12 +226,18 @@ struct Preparation {
         // An error takes 12 bytes, and every operation can become one.
         var room = bodySizeMax - 4 - 12 * operations.count
         var failed = false
+        // The deletes of each `removeRecursive`, by its place. A failed multi has none of them.
+        var removals: [Int: [TransactionBody]] = [:]
         for operation in operations {
             if failed {
                 bodies.append(.error(.runtimeInconsistency))
                 continue
             }
             do throws(ErrorCode) {
+                if case .extended(.removeRecursive(let path, let limit)) = operation {
+                    removals[bodies.count] = try prepareRemoval(
+                        of: path, limit: limit, room: &room, context)
+                }
                 let body = try prepare(operation, context)
                 room -= body.size
                 guard room >= 0 else { throw .badArguments }
@@ -241,7 +248,8 @@ struct Preparation {
             }
         }
         pending.endMulti(succeeded: !failed)
-        return .multi(bodies)
+        if failed || removals.isEmpty { return .multi(bodies) }
+        return .multi(bodies.enumerated().flatMap { (removals[$0] ?? []) + [$1] })
     }
 }
 

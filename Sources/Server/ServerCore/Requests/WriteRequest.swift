@@ -23,6 +23,8 @@ indirect enum WriteRequest: Equatable {
     case setACL(Path?, acl: [ACL]?, version: Int32)
     case check(Path?, version: Int32)
     case multi([WriteRequest])
+    /// An operation of a multi in Keeper's dialect.
+    case extended(ExtendedWrite)
     case createSession(timeout: Int32)
     case closeSession
     case reconfig(ReconfigRequest)
@@ -44,7 +46,7 @@ extension WriteRequest {
         case .create, .create2, .createContainer, .createTTL, .delete, .setData, .setACL, .multi,
             .reconfig, .closeSession:
             true
-        default: false
+        default: type.isExtendedWrite
         }
     }
 
@@ -54,6 +56,7 @@ extension WriteRequest {
     init(type: OpCode, from reader: inout JuteReader) throws(JuteError) {
         switch type {
         case .multi: self = try WriteRequest.readMulti(from: &reader)
+        case .extendedMulti: self = .multi(try ExtendedMulti.readOperations(&reader).map(\.request))
         case .createSession: self = .createSession(timeout: try reader.readInt32())
         case .closeSession: self = .closeSession
         case .reconfig: self = .reconfig(try ReconfigRequest(from: &reader))

@@ -93,7 +93,8 @@ extension WriteRequest {
     /// Whether the request creates a znode that belongs to the session.
     var createsEphemeral: Bool {
         switch self {
-        case .create(let create): create.flags == 1 || create.flags == 3
+        case .create(let create), .extended(.createIfNotExists(let create)):
+            create.flags == 1 || create.flags == 3
         case .multi(let operations): operations.contains { $0.createsEphemeral }
         default: false
         }

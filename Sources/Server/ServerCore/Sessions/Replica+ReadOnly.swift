@@ -34,11 +34,10 @@ extension Replica {
     func refuseInReadOnlyMode(
         _ xid: Xid, _ type: OpCode, _ connection: Connection
     ) -> Bool {
-        switch type {
+        switch type.ordinary {
         case .sync, .check, .create, .create2, .createContainer, .createTTL, .delete,
             .deleteContainer, .setData, .setACL, .reconfig, .multi:
-            enqueue(connection, xid: xid, type, .failed(.notReadOnly, zxid: nil))
-            answerReady(connection)
+            refuse(xid, type, with: .notReadOnly, connection)
             return true
         default: return false
         }

@@ -148,7 +148,9 @@ extension Replica {
             size = body.byteCount * 16
         } else if let path = try? reader.readBufferSpan(), let index = tree.find(path) {
             if type == .getData { size = tree.dataLength(of: index) }
-            if type == .getChildren || type == .getChildren2 {
+            if type == .listWithData || type == .listRecursive {
+                size = Connection.outputEnough
+            } else if type == .getChildren || type.ordinary == .getChildren2 {
                 size = tree.childCount(of: index) * 16
             }
         }

@@ -43,6 +43,8 @@ extension RunningServer {
         settings.slowSyncMilliseconds = configuration.slowSyncMilliseconds
         settings.limits = configuration.limits
         settings.shares = ShareSettings()
+        settings.hasKeeperExtensions = configuration.hasKeeperExtensions
+        settings.zone = configuration.zone
         settings.localSessionsEnabled = configuration.localSessionsEnabled
         settings.localSessionsUpgradingEnabled = configuration.localSessionsUpgradingEnabled
         settings.readOnlyModeEnabled = configuration.readOnlyModeEnabled
@@ -74,6 +76,7 @@ extension RunningServer {
         settings.observerMasterPort = configuration.observerMasterPort
         settings.observerReconnectDelay = configuration.observerReconnectDelay
         settings.observersKeepLog = configuration.observersKeepLog
+        settings.resolvesExtendedWrites = configuration.hasKeeperExtensions
         settings.apply(configuration.quorumLimits)
         return settings
     }

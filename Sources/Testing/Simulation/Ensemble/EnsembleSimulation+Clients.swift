@@ -168,6 +168,9 @@ extension EnsembleSimulation {
         clients[number].session = response.session
         clients[number].password = response.password
         clients[number].state = .connected
+        if speaksKeeper, clients[number].home == nil, !clients[number].isOperator {
+            send(number, .flags)
+        }
         moveWatches(number)
         for path in clients[number].formerEphemerals { send(number, .existsNoMore(path)) }
         let unanswered = clients[number].takeUnanswered()
@@ -204,6 +207,9 @@ extension EnsembleSimulation {
         }
         let body = Array(payload[reader.offset...])
         trace { "client \(number) receives reply \(header.xid.rawValue): \(header.error.rawValue)" }
+        if header.error == .ok, !first.extended.isEmpty {
+            checkExtended(number, first.extended, body)
+        }
         check(number, first, header, body)
         checkOrder(number, first, header)
         checkWatches(number, first, header.error, body)
@@ -254,6 +260,7 @@ extension EnsembleSimulation {
             if header.error == .noNode, clients[number].ephemeral == path {
                 fail("client \(number) has lost \(path), but its session has not ended")
             }
+        case .flags: clients[number].hasAllFlags = (try? reader.readBuffer())?.first == 0xff
         case .list: receivedList(number, body)
         case .reconfigure: count("reconfig \(header.error.rawValue)")
         case .handOver: count("hand-over \(header.error.rawValue)")

@@ -73,6 +73,8 @@ extension EnsembleSimulation {
         quorum.observersKeepLog = observersKeepLog
         quorum.reconfigEnabled = isReconfiguring
         quorum.leaderTimeout = leaderTimeout
+        // Server 2 stands for a leader without the extensions.
+        quorum.resolvesExtendedWrites = speaksKeeper && server.id != ServerID(2)
         var settings = ReplicaSettings(
             server: server.id, quorum: quorum, membership: server.files.committed)
         settings.reconfigEnabled = isReconfiguring

@@ -37,6 +37,8 @@ struct SimulatedClient {
         case setWatches
         /// Asks for an ephemeral znode of a session that has ended.
         case existsNoMore(Path)
+        /// Reads the feature flags, and so chooses Keeper's dialect.
+        case flags
         case sync
         case ping
         case list
@@ -65,6 +67,8 @@ struct SimulatedClient {
         var lastWrite: Zxid
         /// The data that the request writes.
         var data: [UInt8]
+        /// The operations of a multi of extended writes.
+        var extended: [OpCode] = []
     }
 
     let number: Int
@@ -78,6 +82,8 @@ struct SimulatedClient {
     var session = SessionID.none
     var password: [UInt8]?
     var lastXid: Int32 = 0
+    /// Whether the server has announced all extended writes; nil without Keeper's dialect.
+    var hasAllFlags: Bool?
     var pending: [Pending] = []
     /// Operations without a reply from closed connections.
     private var unanswered: [Operation] = []
@@ -125,6 +131,7 @@ struct SimulatedClient {
 
     mutating func disconnect() {
         end = nil
+        hasAllFlags = nil
         unread = []
         unanswered += pending.map(\.operation).filter(\.isRepeatable)
         pending = []
@@ -154,10 +161,12 @@ struct SimulatedClient {
             xid = Xid(lastXid)
         }
         let data = Array("\(number):\(lastXid)".utf8) + [UInt8](repeating: 7, count: padding)
+        let extended = writeExtended(operation, xid, data, to: &writer)
         pending.append(
             Pending(
-                xid: xid, operation: operation, sentAt: now, lastWrite: lastWrite, data: data))
-        write(operation, xid, data, to: &writer)
+                xid: xid, operation: operation, sentAt: now, lastWrite: lastWrite, data: data,
+                extended: extended))
+        if extended.isEmpty { write(operation, xid, data, to: &writer) }
         writer.endFrame(start)
         return writer.copyBytes()
     }
@@ -201,6 +210,7 @@ struct SimulatedClient {
             header(.sync)
             writer.writeBuffer(Path.root.bytes)
         case .ping: header(.ping)
+        case .flags: write(.get("/keeper/feature_flags"), xid, data, to: &writer)
         case .list, .watchChildren:
             header(.getChildren)
             WatchableRequest(path: .root, watch: operation == .watchChildren).write(to: &writer)
