@@ -194,7 +194,7 @@ def test_one_thread_reads_a_map_of_30000_rows(server, clickhouse, kazoo):
     assert sql.events("ZooKeeperInit") == 1
 
 
-@pytest.mark.parametrize("megabytes, message", [(2, "Bad arguments"), (20, "exceeds limit")], ids=["jute.maxbuffer", "max_request_size"])
+@pytest.mark.parametrize("megabytes, message", [(2, "error: Bad arguments"), (20, "exceeds limit")], ids=["jute.maxbuffer", "max_request_size"])
 def test_an_insert_above_a_limit_fails_and_the_session_stays(server, clickhouse, megabytes, message):
     sql = clickhouse(server.address)
     use_map(sql, 10)
