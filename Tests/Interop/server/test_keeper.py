@@ -100,7 +100,8 @@ def exercise_writes(session):
              (numbered(CHECK_STAT, "/a", -1, anything[:60] + bytes(8)), BAD_VERSION), (numbered(CHECK_STAT, "/no", -1, anything), NO_NODE),
              (numbered(TRY_REMOVE, "/a"), 0), (numbered(TRY_REMOVE, "/a/b", 7), 0), (numbered(TRY_REMOVE, "/no"), 0),
              (numbered(REMOVE_RECURSIVE, "/a", 1), NOT_EMPTY), (numbered(REMOVE_RECURSIVE, "/", 99), BAD_ARGUMENTS),
-             (numbered(REMOVE_RECURSIVE, "/no", 1), 0), (numbered(w.CHECK, "/a", 7), BAD_VERSION)]
+             (numbered(REMOVE_RECURSIVE, "/no", 1), 0), (numbered(w.CHECK, "/a", 7), BAD_VERSION),
+             ((CREATE_IF_NOT_EXISTS, w.Out().string("/null").buffer(b"").int(-1).int(0).bytes()), -5)]
     assert errors(session, *(request for request, _ in steps)) == [error for _, error in steps]
     assert trees.get(session, "/a")[0] == b"1" and session.call(*create("/a")).body == name("/a")
     stat = session.call(*flagged(w.EXISTS, "/a/b", 1)).body
@@ -125,6 +126,15 @@ def test_audit_history_and_quotas_see_what_extended_writes_do(make_server, aviar
     assert [session.call(*each).err for each in steps] == [0] * 6 + [-125, 0, 0]
 
 
+def test_a_multi_removes_a_subtree_again_after_it_has_created_it_again(server):
+    session = keeper(server)
+    trees.create(session, "/a")
+    trees.create(session, "/a/old")
+    rounds = [each for child in "xyx" for each in (numbered(REMOVE_RECURSIVE, "/a", 2), create("/a"), create(f"/a/{child}"))]
+    session.call(*multi(*rounds))
+    assert trees.children(session, "/a") == ["x"] and "zk_digest_mismatches_count\t0" in server.word("mntr")
+
+
 def test_large_requests_are_served_or_refused_and_the_session_stays(server):
     session = keeper(server)
     trees.create(session, "/large", b"x" * 1_000_000)
@@ -133,6 +143,7 @@ def test_large_requests_are_served_or_refused_and_the_session_stays(server):
     assert session.call(*multi(create("/w", bytes(2_000_000)), create("/x"))).body == failures(BAD_ARGUMENTS, -2)
     assert errors(session, create("/w", bytes(2_000_000)), multi(*[missing] * 270_000, code=w.MULTI_READ),
                   multi(*[flagged(w.GET_DATA, "/large")] * 70, code=w.MULTI_READ), create("/w")) == [BAD_ARGUMENTS] * 3 + [0]
+    assert errors(session, create("/w"), *[multi(*[flagged(w.GET_DATA, "/large")] * 20, code=w.MULTI_READ)] * 4) == [0] * 5
     assert errors(session, *(create(f"/w/{number}{'n' * 100_000}") for number in range(25)), numbered(REMOVE_RECURSIVE, "/w", 99)) == (
         [0] * 25 + [NOT_EMPTY])
 

@@ -43,6 +43,12 @@ final class ExtendedMulti {
                 header.type.isExtendedWrite
                 ? .extended(try ExtendedWrite(type: header.type, from: &reader))
                 : try WriteRequest.readOperation(header.type, from: &reader)
+            switch request {
+            // As in `WriteRequest.readMulti`, a create without an ACL must not reach a leader.
+            case .create(let create), .extended(.createIfNotExists(let create)):
+                if create.acl == nil { throw .invalidValue }
+            default: break
+            }
             operations.append(
                 Operation(type: header.type, request: request, range: start..<reader.offset))
         }

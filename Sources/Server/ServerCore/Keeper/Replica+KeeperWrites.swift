@@ -22,6 +22,7 @@ extension Replica {
         if isTranslated, let code = multi.translationRefusal {
             return refuse(xid, type, with: code, connection)
         }
+        weighRemovals(in: multi)
         let request = WriteRequest.multi(multi.operations.map(\.request))
         guard beginWrite(request, xid, type, connection, extended: multi) else { return }
         guard isTranslated else {
@@ -30,6 +31,19 @@ extension Replica {
         // The write may need another try, and later requests must not pass it.
         pause(connection)
         _ = forwardTranslation(of: multi, xid, connection)
+    }
+
+    /// Lets a `removeRecursive` cost as much as its deletes, in turns and in the write window.
+    private func weighRemovals(in multi: ExtendedMulti) {
+        var count = 0
+        for operation in multi.operations where count < 100_000 {
+            guard case .extended(.removeRecursive(let path, _)) = operation.request,
+                let index = tree.find(path)
+            else { continue }
+            count += min(100_000, tree.descendantCount(of: index))
+        }
+        load.work += count * Work.write
+        load.frameSize += count * 256
     }
 
     /// Sends the translation for the present tree; returns false if the leader has just had that one.

@@ -61,16 +61,25 @@ struct PendingChanges {
             digest: tree.digest(of: index))
     }
 
-    /// Returns the `count` children that a znode will have, sorted; only inside a multi.
+    /// Returns the `count` children that a znode will have, sorted.
+    ///
+    /// The present multi must delete them, or fail.
     mutating func children(of parent: Path, count: Int, in tree: DataTree) -> [Path] {
-        let applied = tree.find(parent).map(tree.children)?.map(tree.path) ?? []
+        var applied: [Path] = []
+        // A znode that was created again has none of the former children.
+        if let index = tree.find(parent), case let born = tree.persistedStat(of: index).czxid,
+            znodes[parent]?.stat.czxid ?? born == born
+        {
+            applied = tree.children(of: index).map(tree.path)
+        }
         var all = Set(applied.filter { znodes[$0]?.exists ?? true })
         guard all.count < count else { return all.sorted() }
         for (_, path) in order[max(orderStart, families.end)...] {
             families.children[path.parent, default: []].insert(path)
         }
         families.end = order.count
-        for path in families.children[parent] ?? [] where znodes[path]?.exists == true {
+        for path in families.children.removeValue(forKey: parent) ?? []
+        where znodes[path]?.exists == true {
             all.insert(path)
         }
         return all.sorted()

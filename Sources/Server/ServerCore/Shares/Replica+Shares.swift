@@ -145,19 +145,32 @@ extension Replica {
         var reader = JuteReader(body)
         var size = 0
         if type == .multiRead {
-            size = body.byteCount * 16
-        } else if let path = try? reader.readBufferSpan(), let index = tree.find(path) {
-            if type == .getData { size = tree.dataLength(of: index) }
-            if type == .listWithData || type == .listRecursive {
-                size = Connection.outputEnough
-            } else if type == .getChildren || type.ordinary == .getChildren2 {
-                size = tree.childCount(of: index) * 16
+            while size < Connection.outputEnough, let header = try? MultiHeader(from: &reader),
+                !header.isDone
+            {
+                size += Stat.size + expectedSize(header.type, &reader)
             }
+        } else {
+            size = expectedSize(type, &reader)
         }
         guard size >= 4 << 10 else { return }
         load.work += Work.sending(size)
         connection.share.promisedBytes += size
         if connection.share.promisedBytes >= Connection.outputEnough { pause(connection) }
+    }
+
+    /// Skips a read, and returns the approximate size of its reply.
+    private func expectedSize(_ type: OpCode, _ reader: inout JuteReader) -> Int {
+        guard let path = try? reader.readBufferSpan() else { return 0 }
+        let index = tree.find(path)
+        try? reader.skip(type == .filteredList ? 2 : type.isExtendedRead ? 4 : 1)
+        guard let index else { return 0 }
+        return switch type {
+        case .getData: tree.dataLength(of: index)
+        case .getChildren, .getChildren2, .filteredList: tree.childCount(of: index) * 16
+        case .listWithData, .listRecursive: Connection.outputEnough
+        default: 0
+        }
     }
 
     /// Tells the window of a committed write; `connection` is nil if another server has the client.
