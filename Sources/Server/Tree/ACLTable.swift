@@ -11,6 +11,8 @@ struct ACLTable {
         var list: [ACL]
         /// The number of znodes with this entry; negative while the slot is free.
         var references: Int
+        /// Whether every client may read the znodes with this entry.
+        var isPublic = false
     }
 
     /// The slot of the open ACL without an entry, which built-in znodes have.
@@ -34,6 +36,9 @@ struct ACLTable {
     func list(_ slot: Int32) -> [ACL] {
         slot == ACLTable.open ? ACL.open : entries[Int(slot)].list
     }
+
+    /// Whether the list in a slot lets every client read.
+    func isPublic(_ slot: Int32) -> Bool { slot == ACLTable.open || entries[Int(slot)].isPublic }
 
     /// Returns the index of a slot in snapshots.
     func index(_ slot: Int32) -> Int64 {
@@ -90,7 +95,8 @@ struct ACLTable {
     }
 
     private mutating func add(_ list: [ACL], index: Int64) -> Int32 {
-        let entry = Entry(index: index, list: list, references: 0)
+        let isPublic = list.contains { $0.identity == .anyone && $0.permissions.contains(.read) }
+        let entry = Entry(index: index, list: list, references: 0, isPublic: isPublic)
         let slot: Int32
         if let free = freeSlots.popLast() {
             slot = free

@@ -55,6 +55,9 @@ extension DataTree {
         slab.copyChildNames(of: index).sorted()
     }
 
+    /// Whether every client may read a znode; faster than a look at its ACL.
+    package func isPublic(_ index: ZnodeIndex) -> Bool { acls.isPublic(slab[index].aclSlot) }
+
     /// Returns the ACL of a znode.
     package func acl(of index: ZnodeIndex) -> [ACL] { acls.list(slab[index].aclSlot) }
 

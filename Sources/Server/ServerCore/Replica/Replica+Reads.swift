@@ -82,6 +82,7 @@ extension Replica {
     func requireRead(
         _ index: ZnodeIndex, _ connection: Connection
     ) throws(ErrorCode) {
+        if tree.isPublic(index) { return }
         let acl = tree.acl(of: index)
         try access.require(.read, acl: acl, credentials: connection.credentials)
     }
