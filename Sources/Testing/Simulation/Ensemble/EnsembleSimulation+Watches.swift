@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import ServerCore
 
 // Checks watches. Each watch fires once, only for its znode, and before the client sees the change.
 // This must also hold after the session has moved to another server.
@@ -57,7 +58,8 @@ extension EnsembleSimulation {
         case .create(let path), .createEphemeral(let path), .createForNow(let path):
             guard error == .ok else { return }
             found(number, path)
-            changedChildren(number)
+            // A `createIfNotExists` of a register also succeeds without a change.
+            if request.extended != [.createIfNotExists] { changedChildren(number) }
         case .createNumbered, .createTwo, .delete: if error == .ok { changedChildren(number) }
         case .setWatches:
             count("watches moved")
