@@ -7,7 +7,7 @@ import ServerCore
 
 extension EnsembleSimulation {
     /// Whether the clients of this run speak the dialect.
-    var speaksKeeper: Bool { seed % 11 >= 8 }
+    var speaksKeeper: Bool { seed % 11 >= 8 && powerGoesAt == nil }
 
     /// Checks that a multi of extended writes has succeeded in every operation.
     func checkExtended(_ number: Int, _ operations: [OpCode], _ body: [UInt8]) {

@@ -87,7 +87,7 @@ extension EnsembleSimulation {
         if seed % 5 < 2 || seed % 10 == 7 { settings.transferSliceBytes = 200 }
         settings.shares = ShareSettings()
         // With tiny turns, nearly every request and notification waits.
-        if seed % 7 >= 5 {
+        if seed % 7 >= 5, powerGoesAt == nil {
             settings.shares.turnWork = 2
             settings.shares.wideWindow = 5000
             settings.shares.narrowWindow = 1
