@@ -63,8 +63,8 @@ enum KeeperFlag: Int, CaseIterable {
 
     /// Returns the data of that znode.
     ///
-    /// A refreshable view stops for good if it once misses `multiRead` or `createIfNotExists`. So these
-    /// two do not depend on the leader.
+    /// ClickHouse stops a refreshable view if the server lacks `multiRead` or `createIfNotExists`. So
+    /// the server announces these two flags under every leader.
     static func data(withExtendedWrites: Bool) -> [UInt8] {
         let ofLeader: [KeeperFlag] = [.checkNotExists, .removeRecursive, .checkStat, .tryRemove]
         var bytes: [UInt8] = [0, 0]
