@@ -76,7 +76,8 @@ struct ClientBatch<Message: Sendable>: Sendable {
     }
 
     var count: Int { entries.count }
-    var byteCount: Int { buffer.readableBytes }
+    /// The work for the batch, in bytes: a system call costs as much as some thousands.
+    var weight: Int { buffer.readableBytes + count * 4096 }
 
     mutating func append(_ bytes: RawSpan, _ id: ConnectionID, time: Int64 = 0) {
         let start = buffer.writerIndex

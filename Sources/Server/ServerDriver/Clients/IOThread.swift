@@ -53,19 +53,44 @@ final class IOThread: ClientCommandSink {
         }
     }
 
+    /// The commands that the thread has not performed.
+    private struct Backlog {
+        var batches = CircularBuffer<ClientBatch<ClientCommand>>()
+        /// The weight of these batches, and of those that the thread is working on.
+        var weight = 0
+    }
+
+    /// The weight of the backlog above which the replica begins no turn.
+    private static let backlogMax = 2 << 20
+    /// The weight after which the thread looks at its sockets again.
+    private static let pieceMax = 512 << 10
+
     private let loop: any EventLoop
     private let sockets: NIOLoopBoundBox<ClientSockets>
     private var batch = ClientBatch<ClientCommand>()
     private let doorbell: Doorbell
-    /// The bytes of replies that the thread has not passed to their sockets.
-    private let backlog = NIOLockedValueBox(0)
-    private static let backlogMax = 2 << 20
+    private let backlog: NIOLockedValueBox<Backlog>
 
-    init(_ number: Int, _ loop: any EventLoop, _ inbox: ClientInbox, _ gate: LoopGate) {
-        self.loop = loop
-        doorbell = inbox.doorbell
-        sockets = .makeBoxSendingValue(
+    init(
+        _ number: Int, _ loop: any EventLoop, _ inbox: ClientInbox, _ gate: LoopGate
+    ) throws(SystemError) {
+        let backlog = NIOLockedValueBox(Backlog())
+        let sockets = NIOLoopBoundBox<ClientSockets>.makeBoxSendingValue(
             ClientSockets(on: loop, reportingTo: Outbox(inbox), gate), eventLoop: loop)
+        self.loop = loop
+        self.backlog = backlog
+        self.sockets = sockets
+        doorbell = try Doorbell(on: loop) { own in
+            // As a task, the commands for a new socket come after `adopt`.
+            loop.execute {
+                let done = IOThread.performPiece(of: backlog, sockets.value)
+                let before = backlog.withLockedValue {
+                    exchange(&$0.weight, with: $0.weight - done)
+                }
+                if before > IOThread.backlogMax { inbox.doorbell.ring() }
+                if before > done { own.ring() }
+            }
+        }
         loop.execute { OwnProcess.setThreadName("io-\(number)") }
     }
 
@@ -88,24 +113,41 @@ final class IOThread: ClientCommandSink {
         }
     }
 
-    func send(_ bytes: RawSpan, to id: ConnectionID) { batch.append(bytes, id) }
+    func send(_ bytes: RawSpan, to id: ConnectionID) {
+        batch.append(bytes, id)
+        if batch.weight >= IOThread.pieceMax { flush() }
+    }
 
-    func perform(_ command: ClientCommand, on id: ConnectionID) { batch.append(command, id) }
+    func perform(_ command: ClientCommand, on id: ConnectionID) {
+        batch.append(command, id)
+        if batch.weight >= IOThread.pieceMax { flush() }
+    }
 
     /// Whether the replica must wait for this thread; the thread rings when that is over.
-    var isBehind: Bool { backlog.withLockedValue { $0 > IOThread.backlogMax } }
+    var isBehind: Bool { backlog.withLockedValue { $0.weight > IOThread.backlogMax } }
 
     /// Passes the collected commands to the thread.
     func flush() {
         guard batch.count > 0 else { return }
-        backlog.withLockedValue { $0 += batch.byteCount }
-        loop.execute {
-            [sockets, backlog, doorbell, batch = exchange(&batch, with: ClientBatch())] in
-            let sockets = sockets.value
+        let full = exchange(&batch, with: ClientBatch())
+        let wasIdle = backlog.withLockedValue {
+            $0.batches.append(full)
+            $0.weight += full.weight
+            return $0.weight == full.weight
+        }
+        if wasIdle { doorbell.ring() }
+    }
+
+    /// Performs the oldest commands on the I/O thread, and returns their weight.
+    private static func performPiece(
+        of backlog: NIOLockedValueBox<Backlog>, _ sockets: ClientSockets
+    ) -> Int {
+        var done = 0
+        while done < pieceMax, let batch = backlog.withLockedValue({ $0.batches.popFirst() }) {
             batch.deliver(
                 bytes: { bytes, id, _ in sockets.send(bytes, to: id) }, message: sockets.perform)
-            let before = backlog.withLockedValue { exchange(&$0, with: $0 - batch.byteCount) }
-            if before > IOThread.backlogMax { doorbell.ring() }
+            done += batch.weight
         }
+        return done
     }
 }

@@ -19,15 +19,15 @@ final class Doorbell: Sendable {
 
     private let socket: CInt
 
-    /// Creates a doorbell that calls `rung` on the present event loop.
-    init(on loop: any EventLoop, _ rung: @escaping () -> Void) throws(SystemError) {
+    /// Creates a doorbell that calls `rung` on an event loop.
+    init(on loop: any EventLoop, _ rung: @escaping @Sendable (Doorbell) -> Void) throws(SystemError)
+    {
         let (inner, outer) = try StreamSocket.makePair()
         Descriptor.setBlocking(false, outer)
         socket = outer
-        let rung = NIOLoopBound(rung, eventLoop: loop)
         _ = ClientBootstrap(group: loop).channelInitializer { channel in
             loop.makeCompletedFuture {
-                try channel.pipeline.syncOperations.addHandler(Listener(rung.value))
+                try channel.pipeline.syncOperations.addHandler(Listener { rung(self) })
             }
         }.withConnectedSocket(inner)
     }

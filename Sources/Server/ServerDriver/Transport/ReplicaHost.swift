@@ -126,9 +126,12 @@ final class ReplicaHost {
     ///
     /// `keeping`: the number of connections that this loop serves itself.
     func serveClients(on loops: [any EventLoop], keeping count: Int) throws(SystemError) {
-        let inbox = ClientInbox(try Doorbell(on: loop) { [self] in ownSockets.beginReads() })
+        let sockets = NIOLoopBound(ownSockets, eventLoop: loop)
+        let inbox = ClientInbox(try Doorbell(on: loop) { _ in sockets.value.beginReads() })
         self.inbox = inbox
-        threads = loops.enumerated().map { IOThread($0, $1, inbox, gate) }
+        for (number, loop) in loops.enumerated() {
+            threads.append(try IOThread(number, loop, inbox, gate))
+        }
         ownCountMax = count
     }
 
