@@ -17,6 +17,7 @@ struct CertificateCheck: Sendable {
     ///
     /// The event loop is not blocked while the library waits.
     func run(_ shown: [NIOSSLCertificate], _ answer: EventLoopPromise<NIOSSLVerificationResult>) {
+        refusal.noteCheck()
         answer.completeWithTask {
             var reason = await trust.refusal(of: shown, as: purpose, now: TLSIdentity.now)
             if reason == nil, let host { reason = await host.refusal(of: shown) }
@@ -30,12 +31,18 @@ struct CertificateCheck: Sendable {
 /// The reason why a connection's certificate was refused, for the log.
 package final class CertificateRefusal: Sendable {
     private let box = NIOLockedValueBox<String?>(nil)
+    private let checks = NIOLockedValueBox(false)
 
     /// Creates a place for a reason.
     package init() {}
 
     /// The reason; nil if the certificate was not refused.
     package var reason: String? { box.withLockedValue(\.self) }
+
+    /// Whether the check of a certificate has begun.
+    package var hasCheckBegun: Bool { checks.withLockedValue(\.self) }
+
+    func noteCheck() { checks.withLockedValue { $0 = true } }
 
     func note(_ reason: String) { box.withLockedValue { $0 = reason } }
 }

@@ -108,7 +108,7 @@ final class ClientHandler: ChannelInboundHandler {
                 socket.channel.read()
             }
         case .ending:
-            guard encryption?.isBusy != true else { return }
+            guard encryption?.holdsInput != true else { return }
             input = .ended
             report(.ended)
         case .ended: break

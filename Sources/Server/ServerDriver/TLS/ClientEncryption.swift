@@ -27,9 +27,14 @@ final class ClientEncryption {
     /// Bytes that came while the thread was busy with earlier ones.
     private(set) var backlog: ByteBuffer?
     /// Whether the thread has bytes that it has not handled yet.
-    private(set) var isBusy = true
+    private var isBusy = true
     private var isAgreed = false
     private var isEnded = false
+
+    /// Whether requests may still come of the bytes so far.
+    ///
+    /// In TLS 1.3 they follow the client's certificate at once, and wait in the engine for its check.
+    var holdsInput: Bool { isBusy || !isAgreed && refusal.hasCheckBegun }
 
     /// Begins a handshake with the first bytes of a client.
     init(
