@@ -5,6 +5,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import zlib
 
 import pytest
 
@@ -33,6 +34,7 @@ from harness.swift_build import build  # noqa: E402, F401
 
 # Tests and servers share few processors. A leader that waits for one must not lose its followers, and with them the test's sessions.
 Server.OURS = {"aviary.leaderTimeoutMs": 3000}
+CORES = os.environ.get("AVIARY_CORES")
 
 
 def pytest_addoption(parser):
@@ -102,6 +104,23 @@ def pytest_runtest_makereport(item, call):
 def under_test(request):
     """The kind of the server under test."""
     return request.config.getoption("--under-test")
+
+
+def cores_for(name):
+    """Returns the cores that servers count: four for half of all names, because most users have I/O threads."""
+    return CORES or ("4" if zlib.crc32(name.encode()) % 2 else "2")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def cores_of_shared_servers(request):
+    os.environ["AVIARY_CORES"] = cores_for(request.path.name)
+
+
+@pytest.fixture(autouse=True)
+def cores_of_servers(request):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("AVIARY_CORES", cores_for(request.node.name))
+        yield
 
 
 @pytest.fixture

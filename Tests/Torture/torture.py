@@ -31,6 +31,7 @@ sys.path.insert(0, str(HERE.parent / "Interop"))
 
 import checker  # noqa: E402
 import history  # noqa: E402
+import idlers  # noqa: E402
 import namespaces  # noqa: E402
 import proxies  # noqa: E402
 from harness import places  # noqa: E402
@@ -77,7 +78,12 @@ class Run:
         (self.folder / "plan.json").write_text(json.dumps(plan))
         count = len(plan["kinds"])
         network = proxies.Proxies(count, plan["distance"]) if plan["proxies"] else namespaces.Namespaces(count)
-        self.world = World(self.folder, plan["kinds"], plan["small"], {"snapCount": plan["snapshots"]}, network)
+        threads = {"aviary.ioThreads": None} if plan.get("cores") else {}
+        self.world = World(self.folder, plan["kinds"], plan["small"], {"snapCount": plan["snapshots"], **threads}, network)
+        for server in self.world:
+            if threads and server.kind == "aviary":
+                server.environment["AVIARY_CORES"] = str(plan["cores"])
+                idlers.start(server.host, server.client_port)
         self.nemesis = Nemesis(self.world, plan["seed"], self.say, plan["calm"], plan["small"], plan["faults"])
         try:
             for server in self.world:
@@ -212,6 +218,7 @@ def one_run(seed, seconds, options):
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"aviary-torture-{seed}-", dir=options.folder))
     words = [sys.executable, str(HERE / "torture.py"), "--seed", str(seed), "--seconds", str(seconds), "--folder", str(folder)]
     words += ["--kinds", options.kinds] if options.kinds else []
+    words += ["--cores", str(options.cores)] if options.cores else []
     words += ["--faults", options.faults] if options.faults else []
     words += ["--no-namespaces", "--distance", str(options.distance)] if options.no_namespaces else []
     # However the run ends, all processes that it has started end too. If this program ends, the run ends too.
@@ -282,6 +289,7 @@ def main():
     parser.add_argument("--seconds", type=float, default=RUN, help="of faults; a run of more than a minute is several, each with the next seed")
     parser.add_argument("--kinds", help="aviary, or the kind of each server: aviary,apache,aviary")
     parser.add_argument("--faults", help="only these: 'full disk,flipped bits'")
+    parser.add_argument("--cores", type=int, help="servers have the default threads for so many cores, and not 0 to 2 I/O threads")
     parser.add_argument("--folder", help="where the folders of runs are made")
     parser.add_argument("--keep", action="store_true", help="keep the folders of good runs, too")
     parser.add_argument("--no-namespaces", action="store_true", help="cut networks in proxies, as where no namespaces are allowed")
@@ -296,7 +304,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     options.no_namespaces = options.no_namespaces or options.distance > 0
     if os.environ.get(MARK):
-        plan = plan_of(options.seed, options)
+        plan = plan_of(options.seed, options) | {"cores": options.cores}
         Run(plan, options.folder, options.seconds).go()
         return 0
     if not options.no_namespaces and (reason := namespaces.refused()):

@@ -41,7 +41,7 @@ class World:
             more = {} if kind != "aviary" else {"db.autocreate": "false", "skipACL": "yes", "aviary.ioThreads": number % 3}
             server = Server(kind, place, network.client,
                             {"tickTime": TICK, "initLimit": 25, "syncLimit": 8, "minSessionTimeout": 1000, "maxSessionTimeout": 20000,
-                             "clientPortAddress": network.host(number), **network.config, **config, **more},
+                             "clientPortAddress": network.host(number), **network.config, **more, **config},
                             host=network.host(number), identity=number, members=network.members(number), properties=properties)
             # Without this file, a server without data waits for servers that have data.
             (server.data / "initialize").write_text("")

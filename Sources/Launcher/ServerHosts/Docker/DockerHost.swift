@@ -166,8 +166,8 @@ final class DockerHost: ServerHost {
             "--env", "ZOO_MY_ID=\(server.id)", "--env", "AVIARY_LOG_FILE=\(folder.logPath)",
             "--health-cmd", "aviary health --live --server localhost:\(server.ports.client)" + keys,
         ]
-        for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"] where ProcessEnvironment[name] != nil
-        {
+        for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT", "AVIARY_CORES"]
+        where ProcessEnvironment[name] != nil {
             words += ["--env", name]
         }
         words += ContainerEngine.current.userOptions

@@ -73,6 +73,7 @@ struct ContainerVariable {
         ("AVIARY_POD_TLS_SECONDS", .accepted),
         ("AVIARY_CLIENT_CONFIGURATION", .accepted),
         ("AVIARY_LOG_FILE", .accepted),
+        ("AVIARY_CORES", .accepted),
         ("AVIARY_LOG_LEVEL", .logLevel), ("AVIARY_LOG_FORMAT", .logFormat),
     ]
 

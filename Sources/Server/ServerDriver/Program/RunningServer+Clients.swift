@@ -85,9 +85,10 @@ extension RunningServer {
 
     /// Starts the threads for clients now, while the process has descriptors for them.
     private func startThreads(_ host: ReplicaHost) throws(SystemError) {
+        if let warning = Cores.warning { serverLog.write(.warning, warning) }
         if clientTLS != nil { _ = HandshakeThread.all }
         let chosen = files.configuration.ioThreadCount
-        let count = chosen ?? IOThread.count(cores: System.coreCount)
+        let count = chosen ?? IOThread.count(cores: Cores.count)
         if count > 0 {
             ioGroup = MultiThreadedEventLoopGroup(numberOfThreads: count)
             serverLog.write(.info, "I/O threads for clients: \(count) (aviary.ioThreads)")

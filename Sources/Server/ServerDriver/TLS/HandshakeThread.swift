@@ -30,7 +30,7 @@ final class HandshakeThread: Sendable {
     /// The threads of the process.
     ///
     /// They leave one core to the replica.
-    static let all = (0..<min(max(1, System.coreCount - 1), 8)).map(HandshakeThread.init)
+    static let all = (0..<min(max(1, Cores.count - 1), 8)).map(HandshakeThread.init)
 
     let loop: any EventLoop
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
