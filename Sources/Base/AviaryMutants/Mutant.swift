@@ -115,6 +115,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case movedSessionServed
     /// Reads of a session do not wait for its earlier writes.
     case readsOvertakeWrites
+    /// Pings that wait in the driver do not renew their session.
+    case waitingPingsIgnored
     /// Watches that a client sets again do not report changes since its last connection.
     case missedChangesIgnored
     /// The ephemeral znodes of a session stay when it ends.

@@ -242,6 +242,13 @@ package enum StreamSocket {
         )
     }
 
+    /// Makes the close of a socket discard its unsent bytes, and send a reset.
+    package static func resetAtClose(_ socket: CInt) {
+        var value = linger(l_onoff: 1, l_linger: 0)
+        unsafe setsockopt(
+            socket, SOL_SOCKET, SO_LINGER, &value, socklen_t(MemoryLayout<linger>.size))
+    }
+
     /// Lets an IPv6 socket have its port for IPv4 too, whatever the system's default is.
     package static func includeIPv4(in socket: CInt) {
         var value: CInt = 0

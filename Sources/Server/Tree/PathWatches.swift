@@ -17,6 +17,11 @@ struct PathWatches: Sendable {
     private var recursive = PathIndex()
     /// The number of watches; a watcher counts once for each path.
     private(set) var count = 0
+    /// The watchers of paths that have many, and no standard watch; kept from one event to the next.
+    private var lastingCrowds: [Path: [WatcherID]] = [:]
+    /// The same for the recursive watchers of a path.
+    private var recursiveCrowds: [Path: [WatcherID]] = [:]
+    private static let crowdMin = 16
 
     var watcherCount: Int { paths.count }
     var pathCount: Int { watches.count }
@@ -24,6 +29,7 @@ struct PathWatches: Sendable {
     /// Returns the number of watchers of `path`, or 0 if this one had a watch already.
     mutating func add(_ watcher: WatcherID, _ path: Path, _ modes: WatchModes) -> Int {
         if modes.isEmpty { return 0 }
+        forgetCrowds(of: path)
         var watcherCount = 0
         let (place, found) = PathWatches.place(of: watcher, in: watches[path] ?? [])
         if !found {
@@ -68,6 +74,7 @@ struct PathWatches: Sendable {
 
     private mutating func setModes(of watcher: WatcherID, _ path: Path, to modes: WatchModes) {
         guard var list = watches.removeValue(forKey: path) else { return }
+        forgetCrowds(of: path)
         let (place, found) = PathWatches.place(of: watcher, in: list)
         if found, modes.isEmpty {
             list.remove(at: place)
@@ -76,6 +83,11 @@ struct PathWatches: Sendable {
             list[place].modes = modes
         }
         if !list.isEmpty { watches[path] = list }
+    }
+
+    private mutating func forgetCrowds(of path: Path) {
+        if !lastingCrowds.isEmpty { lastingCrowds[path] = nil }
+        if !recursiveCrowds.isEmpty { recursiveCrowds[path] = nil }
     }
 
     private mutating func forget(_ path: Path, of watcher: WatcherID) {
@@ -89,21 +101,48 @@ struct PathWatches: Sendable {
         var watchers = fireStandard(path)
         if recursive.isEmpty { return watchers }
         for ancestor in recursive.above(path) {
-            for watch in watches[ancestor] ?? [] where watch.modes.contains(.recursive) {
-                watchers.append(watch.watcher)
-            }
+            watchers = PathWatches.union(watchers, recursiveWatchers(of: ancestor))
         }
-        return Set(watchers).sorted()
+        return watchers
+    }
+
+    private mutating func recursiveWatchers(of path: Path) -> [WatcherID] {
+        if let known = recursiveCrowds[path] { return known }
+        let list = watches[path] ?? []
+        let watchers = list.filter { $0.modes.contains(.recursive) }.map(\.watcher)
+        if list.count >= PathWatches.crowdMin { recursiveCrowds[path] = watchers }
+        return watchers
+    }
+
+    /// Merges two sorted lists.
+    private static func union(_ one: [WatcherID], _ other: [WatcherID]) -> [WatcherID] {
+        if one.isEmpty || one == other { return other }
+        var all: [WatcherID] = []
+        all.reserveCapacity(one.count + other.count)
+        var next = 0
+        for watcher in one {
+            while next < other.count, other[next] <= watcher {
+                if other[next] < watcher { all.append(other[next]) }
+                next += 1
+            }
+            all.append(watcher)
+        }
+        all += other[next...]
+        return all
     }
 
     private mutating func fireStandard(_ path: Path) -> [WatcherID] {
         guard let list = watches[path] else { return [] }
+        if let known = lastingCrowds[path] { return known }
         let remaining = list.compactMap { watch in
             let modes = watch.modes.subtracting(.standard)
             return modes.isEmpty ? nil : Watch(watcher: watch.watcher, modes: modes)
         }
         watches[path] = remaining.isEmpty ? nil : remaining
         for watch in list where watch.modes == .standard { forget(path, of: watch.watcher) }
+        if remaining.count >= PathWatches.crowdMin {
+            lastingCrowds[path] = remaining.map(\.watcher)
+        }
         return list.map(\.watcher)
     }
 

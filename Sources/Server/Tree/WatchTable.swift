@@ -49,25 +49,6 @@ package enum WatchRegistry: Sendable {
     case child
 }
 
-/// A notification for one watcher.
-package struct WatchNotification: Equatable, Sendable {
-    /// The connection to notify.
-    package var watcher: WatcherID
-    /// The kind of event.
-    package var kind: TreeEvent.Kind
-    /// The path of the event.
-    ///
-    /// For a recursive watch it may lie below the watched path.
-    package var path: Path
-
-    /// Makes a notification of `kind` at `path` for `watcher`.
-    package init(_ watcher: WatcherID, _ kind: TreeEvent.Kind, _ path: Path) {
-        self.watcher = watcher
-        self.kind = kind
-        self.path = path
-    }
-}
-
 /// All watches of this server.
 package struct WatchTable: Sendable {
     private var data = PathWatches()
@@ -117,13 +98,13 @@ package struct WatchTable: Sendable {
         child.removeAll(of: watcher)
     }
 
-    /// Returns the notifications for an event, and removes the standard watches that it fires.
+    /// Returns the watchers to notify of an event, and removes the standard watches that it fires.
     ///
     /// A watcher gets one notification for an event, whatever its modes are. For a deletion, the
     /// watchers of the znode's data come first, then those that watch only its children. The caller
     /// checks with the event's ACL which watchers may be notified; the others lose their watches
     /// too.
-    package mutating func fire(_ event: TreeEvent) -> [WatchNotification] {
+    package mutating func fire(_ event: TreeEvent) -> [WatcherID] {
         let watchers: [WatcherID]
         switch event.kind {
         case .created, .dataChanged:
@@ -138,7 +119,7 @@ package struct WatchTable: Sendable {
             let second = child.fire(event.path)
             watchers = first + WatchTable.sorted(second, without: first)
         }
-        return watchers.map { WatchNotification($0, event.kind, event.path) }
+        return watchers
     }
 
     /// Returns the elements of one sorted list that are not in the other.

@@ -75,6 +75,7 @@ struct MutantHunt {
         fileprivate var isOfWholeServers: Bool {
             switch self {
             case .snapshotSurvivesTruncation, .changeByOldQuorum, .changeByNewQuorum,
+                .waitingPingsIgnored,
                 .proposedChangeNotOffered, .activationMissed, .outstandingAsHistory,
                 .snapshotZxidForgotten, .logUnsynced, .checksumsIgnored, .failedSyncPassedOver,
                 .snapshotNamedAhead, .filesWrittenInPlace, .failedPromisePassedOver,

@@ -236,7 +236,7 @@ final class ScriptedLeader {
         case .resumeReading(let id):
             paused.remove(id)
             hand(id)
-        case .closeClient(let id): closed.insert(id)
+        case .closeClient(let id), .resetClient(let id): closed.insert(id)
         case .answered(_, let trace): replica.answerLeft(trace, now)
         case .log(let level, let text): lines.append((level, text))
         case .fatal(_, let reason): fatal = reason

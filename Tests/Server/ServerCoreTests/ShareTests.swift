@@ -184,6 +184,32 @@ struct ShareTests {
         #expect(!crowd.server.replica.wantsTurn && crowd.server.replica.delayed.all.isEmpty)
     }
 
+    @Test func `a burst for a crowd leaves in bounded turns, and before later replies`() throws {
+        let crowd = try Crowd {
+            $0.shares.notifiedPerTurn = 2
+            $0.shares.sharedBytesMin = 20
+        }
+        let (watchers, writer) = (try crowd.clients(9, at: 1), try crowd.clients(1, at: 2))
+        for watcher in watchers {
+            try watcher.ask(.addWatch) {
+                $0.writeBuffer(Path.root.bytes)
+                $0.writeInt32(1)
+            }
+        }
+        crowd.server.isDiskHeld = true
+        crowd.write(100, writer)
+        crowd.turns(20)
+        crowd.server.isDiskHeld = false
+        crowd.server.perform()
+        #expect(crowd.frames(writer) == 100 && crowd.frames(watchers) == 20)
+        crowd.turns(1)
+        #expect(crowd.frames(watchers) == 20)
+        crowd.read(1, [watchers[8]])
+        crowd.turns(50)
+        #expect(try watchers[8].takeEvents().count == 100)
+        #expect(crowd.frames(watchers) == 761 && !crowd.server.replica.wantsTurn)
+    }
+
     @Test func `notifications leave over several turns, and always before a later reply`() throws {
         let crowd = try Crowd { $0.shares.notifiedPerTurn = 2 }
         let (watchers, writer) = (try crowd.clients(9, at: 1), try crowd.clients(1, at: 2))

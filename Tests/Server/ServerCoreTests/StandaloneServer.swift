@@ -158,7 +158,7 @@ final class StandaloneServer {
             }
             for effect in replica.takeEffects() {
                 switch effect {
-                case .closeClient(let id): closed.insert(id)
+                case .closeClient(let id), .resetClient(let id): closed.insert(id)
                 case .quorumSend(let link, let bytes): said[link, default: []] += bytes
                 case .fatal(_, let reason): fatal = reason
                 case .recordClient(let record): clientRecords.append(record)

@@ -15,9 +15,24 @@ import Testing
     private func fired(
         _ table: inout WatchTable, _ kind: TreeEvent.Kind, _ path: Path
     ) -> [WatcherID] {
-        let notifications = table.fire(event(kind, path))
-        #expect(notifications.allSatisfy { $0.kind == kind && $0.path == path })
-        return notifications.map(\.watcher)
+        table.fire(event(kind, path))
+    }
+
+    @Test(arguments: [WatchModes.persistent, .recursive])
+    func `a crowd can change between two events`(modes: WatchModes) {
+        var table = WatchTable()
+        let crowd = (1...40).map { WatcherID(2 * $0) }, guest = WatcherID(7)
+        let watched: Path = modes == .recursive ? "/a" : "/a/b"
+        func fired() -> [WatcherID] { table.fire(event(.dataChanged, "/a/b")) }
+        for watcher in crowd { table.add(watcher, watched, in: .data, modes: modes) }
+        #expect(fired() == crowd)
+        for watcher in [guest, crowd[9]] { table.add(watcher, "/a/b", in: .data) }
+        #expect(fired() == (crowd + [guest]).sorted())
+        #expect(fired() == crowd)
+        table.removeAll(of: crowd[0])
+        #expect(fired() == Array(crowd[1...]))
+        table.add(crowd[0], watched, in: .data, modes: modes)
+        #expect(fired() == crowd)
     }
 
     @Test func `a standard watch fires once, for events of its registry`() {

@@ -16,6 +16,10 @@ func `the simulator detects a deliberate bug in peers`(mutant: Mutant) {
     #expect(Mutant.current == nil)
 }
 
+@Test func `the simulator detects that a client expires although it pings`() {
+    #expect(isNoticed(.waitingPingsIgnored) { EnsembleSimulation(seed: $0).run() })
+}
+
 @Test func `the simulator detects a deliberate bug in recipes`() {
     #expect(isNoticed(.trustUnlimited) { SimulationRun(.recipes, seed: $0).report().failure })
 }

@@ -104,6 +104,7 @@ final class Connection {
     var login: DigestMD5Exchange?
     var kerberos = KerberosProgress.notBegun
     var outstanding = Deque<Outstanding>()
+    var sharedOutput = SharedOutput()
     var output = JuteWriter(capacity: 512)
     /// Whether the session is local: only this server knows it.
     var isLocal = false
@@ -154,8 +155,10 @@ final class Connection {
     }
 
     var isOpen: Bool { state != .closing }
+    /// The bytes that the driver has not taken yet.
+    var owedBytes: Int { sharedOutput.byteCount + output.count }
     /// Whether the next request must wait until some output has been written.
-    var owesEnough: Bool { output.count >= Connection.outputEnough }
+    var owesEnough: Bool { owedBytes >= Connection.outputEnough }
     /// Whether the server takes requests that have arrived.
     var takesRequests: Bool { !isPaused && !owesEnough }
 }

@@ -12,6 +12,8 @@ struct PendingOutput {
     private let notifiedPerTurn: Int
     /// The notifications of this turn.
     private var notified = 0
+    /// The notifications for crowds that their connections have not got yet.
+    var run: NotificationRun?
 
     init(notifiedPerTurn: Int) { self.notifiedPerTurn = notifiedPerTurn }
 
@@ -35,6 +37,11 @@ struct PendingOutput {
     mutating func markNotified(_ connection: Connection) {
         notified += 1
         if notified <= notifiedPerTurn { return mark(connection) }
+        postpone(connection)
+    }
+
+    /// Leaves the output of a connection to a later turn, unless it leaves in this one.
+    mutating func postpone(_ connection: Connection) {
         guard !connection.isDirty, !connection.isPostponed else { return }
         connection.isPostponed = true
         postponed.append(connection)

@@ -35,7 +35,7 @@ extension Replica {
                 silent.enter(id, at: due)
             } else {
                 if connection.session == .none { metrics.add(.sessionlessConnectionsExpired) }
-                close(connection)
+                if connection.state == .established { reset(connection) } else { close(connection) }
             }
         }
     }

@@ -8,6 +8,7 @@ import Tree
 extension Replica {
     /// Answers requests from the head of the queue, until one has to wait.
     func answerReady(_ connection: Connection) {
+        catchUp(connection)
         while connection.state == .established, let head = connection.outstanding.first {
             let isOverfull =
                 connection.output.count > Connection.outputMax
@@ -117,6 +118,7 @@ extension Replica {
         let connection = clients[header.session]
         noteCommit(of: header, connection)
         guard let connection else { return awaited.received(header) }
+        catchUp(connection)
         if header.type == .createSession {
             // A local session that becomes global is not new.
             if connection.state == .establishing { metrics.operations.add(.createSession) }
@@ -131,7 +133,7 @@ extension Replica {
             assert(
                 isOfPredecessor || !connection.outstanding.contains { isResult(header, of: $0) },
                 "a result came before the answer to an earlier request")
-            if header.type == .closeSession { close(connection) }
+            if header.type == .closeSession { reset(connection) }
             return
         }
         if let multi = head.extended, retries(multi, after: transaction, connection) { return }

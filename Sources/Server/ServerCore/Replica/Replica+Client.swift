@@ -84,7 +84,8 @@ extension Replica {
         for request in connection.outstanding { release(request, of: connection) }
         turns.forget(connection.id)
         connection.share.delayedSince = nil
-        if connection.isPostponed { output.mark(connection) }
+        catchUp(connection)
+        if connection.owedBytes > 0 { output.mark(connection) }
         connection.outstanding.removeAll()
         watches.removeAll(of: WatcherID(connection.id.rawValue))
         endWaiters.remove(connection.id, connection.session)
@@ -98,6 +99,21 @@ extension Replica {
         guard connection.state != .closing else { return }
         forget(connection, end)
         emit(.closeClient(connection.id))
+    }
+
+    /// Closes the connection at once, and discards all its unsent output, also that in the kernel.
+    ///
+    /// A client trusts its session for as long as bytes arrive, so a backlog would hide the loss from it.
+    func reset(_ connection: Connection) {
+        guard connection.state != .closing else { return }
+        forget(connection, .closed)
+        discardOutput(connection)
+        emit(.resetClient(connection.id))
+    }
+
+    func discardOutput(_ connection: Connection) {
+        connection.sharedOutput = SharedOutput()
+        connection.output.removeAll(keepingAtMost: Connection.outputKept)
     }
 
     func pause(_ connection: Connection) {
@@ -181,8 +197,9 @@ extension Replica {
         }
         // No request of this connection waits any more.
         if !connection.isThrottled { connection.throttledAt = nil }
+        connection.share.hasLeftRequests = consumed < bytes.byteCount && !connection.takesRequests
         if consumed < bytes.byteCount || choice.arrivedAt < now.monotonicMilliseconds {
-            note(isHeld: consumed < bytes.byteCount && !connection.takesRequests, connection)
+            note(isHeld: connection.share.hasLeftRequests, connection)
         }
         settle()
         return connection.isOpen ? consumed : bytes.byteCount

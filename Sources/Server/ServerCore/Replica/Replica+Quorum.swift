@@ -118,6 +118,7 @@ extension Replica {
         if role == .looking, let peer {
             stopwatch.looked(peer.status.phase, now: now.monotonicMilliseconds, metrics)
         }
+        if output.run != nil { endRun() }
         if load.hasWaiting { releaseThrottled() }
         continueSnapshot()
     }

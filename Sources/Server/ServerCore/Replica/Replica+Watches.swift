@@ -132,18 +132,7 @@ extension Replica {
             if let writer = clients[change.session] {
                 turns.charge(work: all.count * Work.notification, to: writer.id)
             }
-            for fired in all {
-                guard let connection = clients[ConnectionID(fired.watcher.rawValue)],
-                    access.allows(.read, acl: event.acl, credentials: connection.credentials)
-                else { continue }
-                let start = connection.output.count
-                connection.output.writeNotification(
-                    type: fired.kind.rawValue, path: fired.path, zxid: change.zxid)
-                metrics.add(.watchBytes, connection.output.count - start)
-                output.markNotified(connection)
-                statistics.packetsSent += 1
-                connection.statistics.sent += 1
-            }
+            notify(all, of: event, zxid: change.zxid)
         }
     }
 }

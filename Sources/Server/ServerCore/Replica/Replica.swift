@@ -143,25 +143,44 @@ package final class Replica {
 
     // MARK: What the driver takes
 
-    /// Passes the pending output of every connection to `body`, once each, and clears it.
+    /// Passes the pending output of every connection to `body`, and clears it.
+    ///
+    /// A long backlog of shared notifications takes several turns. A close drops the rest of it.
     package func drainOutput(_ body: (ConnectionID, RawSpan) -> Void) {
         if !accounting.words.isEmpty { accountForWords() }
         for connection in output.connections {
             connection.isDirty = false
+            if connection.sharedOutput.byteCount > 0 {
+                let piece = connection.sharedOutput.take(settings.shares.sharedBytesPerTurn)
+                pass(piece.bytes, of: connection, to: body)
+                guard connection.sharedOutput.byteCount == 0 else {
+                    if connection.isOpen {
+                        output.postpone(connection)
+                    } else {
+                        discardOutput(connection)
+                    }
+                    continue
+                }
+            }
             guard !connection.output.isEmpty else { continue }
-            if connection.session != .none {
-                metrics.add(.responseBytes, connection.output.bytes.byteCount)
-            }
-            if let framing = connection.framing, framing.hasWideXids {
-                let widened = framing.widened(connection.output.bytes)
-                body(connection.id, widened.bytes)
-            } else {
-                body(connection.id, connection.output.bytes)
-            }
+            pass(connection.output.bytes, of: connection, to: body)
             // A large answer must not occupy its memory for the rest of the connection's life.
             connection.output.removeAll(keepingAtMost: Connection.outputKept)
         }
         output.taken()
+    }
+
+    @inline(__always)
+    private func pass(
+        _ frames: RawSpan, of connection: Connection, to body: (ConnectionID, RawSpan) -> Void
+    ) {
+        if connection.session != .none { metrics.add(.responseBytes, frames.byteCount) }
+        if let framing = connection.framing, framing.hasWideXids {
+            let widened = framing.widened(frames)
+            body(connection.id, widened.bytes)
+        } else {
+            body(connection.id, frames)
+        }
     }
 
     /// Returns the effects since the last call, in the order in which the driver must perform them.

@@ -11,6 +11,8 @@ package import Storage
 package enum ReplicaEffect: Equatable, Sendable {
     /// Close the connection after its output has been written.
     case closeClient(ConnectionID)
+    /// Close the connection now, and discard its unsent output, also that in the kernel.
+    case resetClient(ConnectionID)
     /// Stop reading from the connection until `resumeReading`.
     case pauseReading(ConnectionID)
     /// Pass the unconsumed bytes again, and continue reading.

@@ -65,7 +65,7 @@ extension Replica {
         for session in sessions.expireLocal(now: now.monotonicMilliseconds) {
             log(.info, "Expiring local session \(session)")
             sessions.removeLocal(session)
-            if let connection = clients[session] { close(connection) }
+            if let connection = clients[session] { reset(connection) }
         }
     }
 

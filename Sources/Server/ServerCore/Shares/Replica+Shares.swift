@@ -1,4 +1,5 @@
 import AviaryJute
+import AviaryMutants
 import AviaryRecords
 import DequeModule
 import Tree
@@ -25,6 +26,12 @@ struct ConnectionShare {
     var isHeavyUntil: Int64 = .min
     /// The expected bytes of the large replies that wait behind a write.
     var promisedBytes = 0
+    /// The crowds of the present `NotificationRun` that the connection belongs to.
+    var crowds: NotificationRun.Crowds = 0
+    /// The length of that run when the connection last got notifications from it.
+    var caughtUpCount = 0
+    /// Whether the server stopped taking requests before the end of the last bytes.
+    var hasLeftRequests = false
 
     /// Returns the longest wait of the last seconds, with the present one.
     func delay(now: Int64) -> Int64 {
@@ -73,11 +80,16 @@ extension Replica {
         return true
     }
 
-    /// Whether a connection waits for its turn.
-    package func isDelayed(_ id: ConnectionID) -> Bool { clients[id]?.share.delayedSince != nil }
+    /// Whether a connection is open and has its session.
+    package func isEstablished(_ id: ConnectionID) -> Bool { clients[id]?.state == .established }
 
     /// Whether the server would take a request of this connection now.
     package func takesRequests(of id: ConnectionID) -> Bool { clients[id]?.takesRequests ?? false }
+
+    /// Whether `clientReceived` may have left whole requests, also if the server would take them now.
+    package func hasLeftRequests(of id: ConnectionID) -> Bool {
+        clients[id]?.share.hasLeftRequests ?? false
+    }
 
     // MARK: Requests
 
@@ -183,6 +195,16 @@ extension Replica {
     }
 
     // MARK: Sessions
+
+    /// Renews the session of a client that is active while its requests wait in the driver.
+    package func clientHeard(_ id: ConnectionID, _ now: Moment) {
+        self.now = now
+        guard let connection = clients[id], connection.state == .established,
+            !Mutant.waitingPingsIgnored.isOn
+        else { return }
+        if touch(connection) { connection.heardAt = now.monotonicMilliseconds }
+        settle()
+    }
 
     /// Keeps the sessions of delayed connections alive: their pings wait behind their requests.
     ///

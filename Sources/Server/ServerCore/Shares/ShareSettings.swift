@@ -12,6 +12,11 @@ package struct ShareSettings: Sendable {
     package var narrowWindow = 256 << 10
     /// The number of connections that get their notifications in one turn.
     package var notifiedPerTurn = 16
+    /// The bytes that a watcher of a crowd must be owed before it shares further notifications.
+    package var sharedBytesMin = 4 << 10
+
+    /// The bytes of shared notifications that a connection gets in one turn.
+    var sharedBytesPerTurn: Int { 16 * sharedBytesMin }
 
     package init() {}
 

@@ -77,7 +77,7 @@ final class ClientHandler: ChannelInboundHandler {
         if case .inputClosed = event as? ChannelEvent { inputEnded() }
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { perform(.reset) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { giveUp() }
 
     func channelInactive(context: ChannelHandlerContext) { closed() }
 
@@ -117,7 +117,7 @@ final class ClientHandler: ChannelInboundHandler {
 
     func inputEnded() {
         guard input == .open else { return }
-        if encryption?.cancel() == true { return perform(.reset) }
+        if encryption?.cancel() == true { return giveUp() }
         input = .ending
         readOn()
     }
@@ -149,7 +149,7 @@ final class ClientHandler: ChannelInboundHandler {
                 sockets.scratch.clear()
                 sockets.scratch.writeBytes(bytes.extracting(start...).extracting(first: 64 << 10))
                 guard let records = encryption.encrypt(sockets.scratch) else {
-                    return perform(.reset)
+                    return giveUp()
                 }
                 sendRecords(records)
             }
@@ -181,7 +181,13 @@ final class ClientHandler: ChannelInboundHandler {
             socket.closeAfterOutput()
         case .reset:
             input = .ended
-            socket.channel.close(promise: nil)
+            socket.reset()
         }
+    }
+
+    /// Closes a broken connection; an alert of TLS can still leave the kernel.
+    func giveUp() {
+        input = .ended
+        socket.channel.close(promise: nil)
     }
 }

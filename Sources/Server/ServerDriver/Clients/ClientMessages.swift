@@ -31,7 +31,7 @@ enum ClientCommand: Sendable {
     indirect case trace(RequestTrace)
     /// Close after the output has been sent.
     case close
-    /// Close now, and discard the output.
+    /// Close now, and discard the output, also that in the kernel.
     case reset
 }
 

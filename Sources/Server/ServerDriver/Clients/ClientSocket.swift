@@ -68,6 +68,12 @@ final class ClientSocket {
         }
     }
 
+    /// Closes the connection, and discards the output of the channel and of the kernel.
+    func reset() {
+        if let descriptor, channel.isActive { StreamSocket.resetAtClose(descriptor) }
+        channel.close(promise: nil)
+    }
+
     private var bufferedCount: Int {
         (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
     }

@@ -1,3 +1,4 @@
+import AviaryRecords
 import NIOCore
 import ServerCore
 
@@ -12,11 +13,15 @@ final class HostedClient {
     var isShakingHands = false
     /// Whether the client sends no more.
     var hasEnded = false
+    /// Whether the socket is closed, and only waiting requests are left.
+    var isGone = false
+    /// Whether output has left since the last `goOn`, while requests waited.
+    var hasRead = false
     /// Whether the replica has forgotten the connection.
     var isClosing = false
     /// The bytes of replies that the socket's half has not confirmed.
     var unsent = 0
-    /// The bytes of replies since the client has stopped reading.
+    /// The unsent bytes behind the reply with which the client fell behind.
     var excess = 0
 
     /// Bytes that the replica has seen and left.
@@ -40,10 +45,20 @@ final class HostedClient {
     var isWritable: Bool { unsent < ClientFlow.outputMax }
     var hasWaitingRequests: Bool { isHeld || later != nil }
 
+    /// Whether the waiting bytes end like a `closeSession`, which has nothing after its opcode.
+    var endsWithClose: Bool {
+        var last: Int32 = 0
+        for case let part? in [unread, later] {
+            for byte in part.readableBytesView.suffix(4) { last = last << 8 | Int32(byte) }
+        }
+        return last == OpCode.closeSession.rawValue
+    }
+
     /// Passes new bytes to the replica, without a copy if it takes them all.
     func receive(_ bytes: RawSpan, arrivedAt: Int64, _ replica: Replica, _ now: Moment) {
         guard !isClosing else { return }
         unconfirmed += bytes.byteCount
+        defer { if hasWaitingRequests { replica.clientHeard(id, now) } }
         guard !isPaused, isWritable, !hasWaitingRequests else {
             if later == nil { (later, laterArrivedAt) = (ByteBuffer(), arrivedAt) }
             later?.writeBytes(bytes)
@@ -61,6 +76,10 @@ final class HostedClient {
 
     /// Passes the waiting requests to the replica, as far as it takes them.
     func goOn(_ replica: Replica, _ now: Moment) {
+        // The socket's half reads no ping now, so only the client's reading shows that it lives.
+        if exchange(&hasRead, with: false), unconfirmed >= ClientFlow.inputMax {
+            replica.clientHeard(id, now)
+        }
         guard !isClosing, !isPaused, isWritable else { return }
         offerUnread(arrivedAt: now.monotonicMilliseconds, replica, now)
         if !isHeld, later != nil {
@@ -87,7 +106,7 @@ final class HostedClient {
             bytes.byteCount
             - replica.clientReceived(
                 id, bytes, now, waited: waited >= ReadTurns.waitMin ? waited : nil)
-        isHeld = left > 0 && !replica.takesRequests(of: id)
+        isHeld = left > 0 && (replica.hasLeftRequests(of: id) || !replica.takesRequests(of: id))
         return left
     }
 

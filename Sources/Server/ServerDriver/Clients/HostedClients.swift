@@ -91,10 +91,12 @@ final class HostedClients: ClientEventSink {
 
     private func note(_ event: ClientEvent, of id: ConnectionID) {
         guard case .sent(let count) = event else { return events.append((event, id)) }
-        guard let client = all[id] else { return }
+        guard let client = all[id], !client.isGone else { return }
         client.unsent -= count
         outputBound.update(id, unsent: client.unsent)
-        if client.hasWaitingRequests { ready.append(client) }
+        guard client.hasWaitingRequests else { return }
+        client.hasRead = true
+        ready.append(client)
     }
 
     func readsEnded() { host.takeTurn() }
@@ -111,14 +113,18 @@ final class HostedClients: ClientEventSink {
         handleEvents(now)
         for client in exchange(&ready, with: []) {
             client.goOn(replica, now)
-            if client.hasEnded, !replica.isDelayed(client.id) { disconnect(client, now) }
+            if client.hasEnded, !hasLastRequests(client) { disconnect(client, now) }
         }
+    }
+
+    private func hasLastRequests(_ client: HostedClient) -> Bool {
+        client.hasWaitingRequests && replica.isEstablished(client.id)
     }
 
     private func handleEvents(_ now: Moment) {
         for (event, id) in exchange(&events, with: []) {
             if case .traced(let trace) = event { replica.answerLeft(trace, now) }
-            guard let client = all[id] else { continue }
+            guard let client = all[id], !client.isGone else { continue }
             switch event {
             case .handshakeBegan:
                 client.isShakingHands = true
@@ -142,9 +148,14 @@ final class HostedClients: ClientEventSink {
                     replica.metrics.outstandingHandshakes -= 1
                     replica.metrics.add(.unsuccessfulHandshake)
                 }
-                all[id] = nil
                 outputBound.update(id, unsent: 0)
-                disconnect(client, now)
+                if hasLastRequests(client), client.endsWithClose {
+                    (client.isGone, client.hasEnded, client.unsent) = (true, true, 0)
+                    ready.append(client)
+                } else {
+                    all[id] = nil
+                    disconnect(client, now)
+                }
             case .sent, .traced: break
             }
         }
@@ -160,9 +171,17 @@ final class HostedClients: ClientEventSink {
     // MARK: What the replica asks
 
     func send(_ bytes: RawSpan, to id: ConnectionID) {
-        guard let client = all[id], client.excess <= HostedClients.excessMax else { return }
-        client.excess = client.isWritable ? 0 : client.excess + bytes.byteCount
-        guard client.excess <= HostedClients.excessMax else { return cutOff(client) }
+        guard let client = all[id] else { return }
+        if client.isGone { return ready.append(client) }
+        guard client.excess <= HostedClients.excessMax else { return }
+        client.excess = client.isWritable ? 0 : min(client.excess, client.unsent) + bytes.byteCount
+        guard client.excess <= HostedClients.excessMax else {
+            host.warn(
+                "unread bytes of one", from: client.address?.host ?? "?",
+                "Closing /\(client.address?.text ?? "?"): it has more than \(HostedClients.excessMax) unread bytes"
+            )
+            return cutOff(client)
+        }
         client.unsent += bytes.byteCount
         client.sockets.send(bytes, to: id)
         outputBound.update(id, unsent: client.unsent)
@@ -185,7 +204,9 @@ final class HostedClients: ClientEventSink {
 
     /// Tells the replica when all output so far has left the process, or never will.
     func trace(_ trace: RequestTrace, of id: ConnectionID) {
-        guard let client = all[id] else { return events.append((.traced(trace), id)) }
+        guard let client = all[id], !client.isGone else {
+            return events.append((.traced(trace), id))
+        }
         client.sockets.perform(.trace(trace), on: id)
     }
 
@@ -202,6 +223,12 @@ final class HostedClients: ClientEventSink {
         host.kerberos?.clients?.forget(id)
         guard let client = all[id], !client.isClosing else { return }
         client.isClosing = true
-        closing.append(client)
+        if client.isGone { all[id] = nil } else { closing.append(client) }
+    }
+
+    /// Closes a connection that the replica has forgotten, and discards its output.
+    func reset(_ id: ConnectionID) {
+        close(id)
+        if let client = all[id] { cutOff(client) }
     }
 }

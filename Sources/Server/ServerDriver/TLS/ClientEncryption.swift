@@ -130,7 +130,7 @@ final class ClientEncryption {
         switch state {
         case .shakingHands, .open: break
         case .ended: handler.inputEnded()
-        case .failed: handler.perform(.reset)
+        case .failed: handler.giveUp()
         }
     }
 

@@ -126,8 +126,8 @@ final class ReplicaHost {
     ///
     /// `keeping`: the number of connections that this loop serves itself.
     func serveClients(on loops: [any EventLoop], keeping count: Int) throws(SystemError) {
-        let sockets = NIOLoopBound(ownSockets, eventLoop: loop)
-        let inbox = ClientInbox(try Doorbell(on: loop) { _ in sockets.value.beginReads() })
+        let host = NIOLoopBound(self, eventLoop: loop)
+        let inbox = ClientInbox(try Doorbell(on: loop) { _ in host.value.ownSockets.beginReads() })
         self.inbox = inbox
         for (number, loop) in loops.enumerated() {
             threads.append(try IOThread(number, loop, inbox, gate))
@@ -246,6 +246,7 @@ final class ReplicaHost {
     private func perform(_ effect: ReplicaEffect) {
         switch effect {
         case .closeClient(let id): clients.close(id)
+        case .resetClient(let id): clients.reset(id)
         case .checkKerberosToken(let id, let token):
             if clients.isOpen(id) { kerberos?.clients?.check(token, of: id, self) }
         case .pauseReading(let id): clients.pause(id)

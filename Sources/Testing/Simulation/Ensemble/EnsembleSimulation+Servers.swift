@@ -92,6 +92,7 @@ extension EnsembleSimulation {
             settings.shares.wideWindow = 5000
             settings.shares.narrowWindow = 1
             settings.shares.notifiedPerTurn = 1
+            settings.shares.sharedBytesMin = 4
         }
         return settings
     }
@@ -176,13 +177,16 @@ extension EnsembleSimulation {
         }
     }
 
-    private func receivedFromClient(
+    func receivedFromClient(
         _ event: SimulatedNetwork.Event, _ id: ConnectionID, _ host: Int
     ) {
         switch event {
         case .received(let bytes):
             servers[host].unread[id]? += bytes
             feed(id, host)
+            if servers[host].paused.contains(id) {
+                servers[host].replica?.clientHeard(id, moment(host))
+            }
         case .closed:
             servers[host].disconnect(id)
             servers[host].replica?.clientClosed(id, moment(host))
@@ -275,7 +279,7 @@ extension EnsembleSimulation {
     private func perform(_ effect: ReplicaEffect, _ host: Int) {
         let server = servers[host]
         switch effect {
-        case .closeClient(let id):
+        case .closeClient(let id), .resetClient(let id):
             if let end = server.clientEnds[id] { network.close(end, now: now) }
             server.disconnect(id)
         case .pauseReading(let id): server.paused.insert(id)

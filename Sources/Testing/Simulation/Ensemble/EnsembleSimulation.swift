@@ -216,13 +216,14 @@ package final class EnsembleSimulation {
         }
         if failure == nil, !isSettled { fail("not settled after healing: \(summary)") }
         if failure == nil, guests?.isDone == false { fail("the recipes do not come to an end") }
+        if failure == nil { checkSlowReader() }
         counts["events"] = eventCount
         counts["echoed"] = echo.count
         counts["misdirected"] = servers.reduce(0) { $0 + $1.fileSystem.misdirectionCount }
         return failure
     }
 
-    private func run(until end: Int64) {
+    func run(until end: Int64) {
         while failure == nil, let time = queue.nextTime, time <= end {
             guard let (time, event) = queue.popFirst() else { return }
             now = time

@@ -209,7 +209,7 @@ package final class HostedReplica {
             replica.drainOutput { _, bytes in output += Array(copying: bytes) }
             for effect in replica.takeEffects() {
                 switch effect {
-                case .closeClient: closedCount += 1
+                case .closeClient, .resetClient: closedCount += 1
                 case .quorumDial(let dialed, _):
                     link = dialed
                     replica.quorumDialed(dialed, now)
