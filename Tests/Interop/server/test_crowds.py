@@ -12,6 +12,7 @@ from conformance import zkwire as w
 from harness import admin, places, tls, trees
 from harness.certificates import Authority
 from harness.waiting import eventually
+from harness.watchers import frames, put
 
 pytestmark = pytest.mark.ours
 
@@ -33,17 +34,8 @@ def server(request, make_server, authority):
     return make_server(**config).start().wait_serving()
 
 
-def frames(requests):
-    """Returns the bytes of requests, each an opcode and a body, with the xids 1, 2 and so on."""
-    return b"".join(struct.pack(">iii", len(body) + 8, xid, code) + body for xid, (code, body) in enumerate(requests, 1))
-
-
 def get(path, watch=False):
     return w.GET_DATA, w.Out().string(path).bool(watch).bytes()
-
-
-def put(path, data):
-    return w.SET_DATA, w.Out().string(path).buffer(data).int(-1).bytes()
 
 
 def nanoseconds(server, name):
@@ -105,6 +97,15 @@ def test_every_watcher_of_a_crowd_is_notified(server):
         watcher.call(*get("/", True))
     writer.call(*put("/", b"new"))
     assert {w.In(watcher.read_frame()).int() for watcher in watchers} == {w.XID_NOTIFICATION}
+
+
+def test_a_word_is_answered_if_a_half_close_follows_the_certificate_at_once(server, authority):
+    context = tls.context(authority, authority.client, ssl.TLSVersion.TLSv1_3)
+    for _ in range(20):
+        with context.wrap_socket(socket.create_connection((server.host, server.client_port), 60), server_hostname="localhost") as stream:
+            stream.sendall(b"ruok\n")
+            socket.socket.shutdown(stream, socket.SHUT_WR)
+            assert stream.recv(16) == b"imok"
 
 
 def test_handshakes_run_on_their_own_thread_and_abandoned_ones_leave_nothing(server, authority):
