@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from figures import Figure, Figures, warm
-from peers import OURS, Ensemble, Load, LoadFailed, Peers, Server, load, secure_address, zkwire
+from peers import OURS, Ensemble, Load, LoadFailed, Peers, Server, load, secure_address, watchers, zkwire
 
 Row = Callable[[Peers, argparse.Namespace], Figures]
 Result = dict[str, Any]
@@ -223,6 +223,29 @@ def alone(heavy: Heavy, peers: Peers, options: argparse.Namespace) -> Figures:
     yield from sheet
 
 
+def bystander(title: str, write: Callable[[Any, float], int], peers: Peers, options: argparse.Namespace) -> Figures:
+    """A client that pings a follower with 1,000 watchers. One run of Apache ZooKeeper stands beside both settings of Aviary."""
+    sheets = {2: Sheet(f"bystander of {title}, no I/O threads"), 4: Sheet(f"bystander of {title}, default of four cores")}
+    for kind in turns(peers, options):
+        for group in [[2], [4]] if kind in OURS else [[2, 4]]:
+            ensemble = peers.ensemble(kind)
+            for server in ensemble:
+                server.environment["AVIARY_CORES"] = str(group[0])
+            with sheets[group[0]].attempt(kind):
+                ensemble.start().wait_ready()
+                if kind not in OURS and options.warm:
+                    watchers.beside_watchers(ensemble, write, options.seconds)
+                outcome = watchers.beside_watchers(ensemble, write, 3 * options.seconds)
+                for sheet in (sheets[cores] for cores in group):
+                    sheet.add(kind, "longest wait", outcome.longest_seconds * 1000, "ms", summarize=max)
+                    sheet.count(kind, "disconnects", outcome.is_disconnected)
+                    sheet.add(kind, "notifications", outcome.notified, more_is_better=True)
+                    sheet.count(kind, "not delivered within 30 s", outcome.missing)
+            peers.clear()
+    for sheet in sheets.values():
+        yield from sheet
+
+
 def thread_times(server: Server) -> dict[str, int]:
     """Returns the nanoseconds that each thread has run, by its name and id."""
     times = {}
@@ -288,6 +311,8 @@ ALL: dict[str, Row] = {
     **{f"storm-{count}": functools.partial(storm, count) for count in (3000, 10_000)},
     "beside-nothing": quiet,
     **{f"{row.__name__}-{name}": functools.partial(row, heavy) for row in (beside, alone) for name, heavy in HEAVY.items()},
+    "bystander-steady": functools.partial(bystander, "steady writes", watchers.steady),
+    "bystander-burst": functools.partial(bystander, "a burst", watchers.burst),
     "thread-plain": functools.partial(thread, False),
     "thread-tls": functools.partial(thread, True),
     "reconnect": reconnect,

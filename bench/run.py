@@ -47,7 +47,7 @@ SHOWN = ("get, 16 requests at a time: requests a second", "get, one at a time: r
 LONE_SPREAD = 0.05
 ROWS = {**figures.ALL, **crowds.ALL, **large.ALL, **keeper.ALL}
 GROUPS = {"crowds": [*crowds.ALL, "million"], "clickhouse": [*keeper.ALL],
-          **{group: [name for name in crowds.ALL if name.startswith(f"{group}-")] for group in ("storm", "beside", "alone", "thread")}}
+          **{group: [name for name in crowds.ALL if name.startswith(f"{group}-")] for group in ("storm", "beside", "bystander", "alone", "thread")}}
 NAME_WIDTH = 90
 
 
