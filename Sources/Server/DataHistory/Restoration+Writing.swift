@@ -11,16 +11,20 @@ extension Restoration {
     ///
     /// Its last transactions have higher numbers than clients may have seen, and the time `now`
     /// (milliseconds since 1970). All servers of an ensemble need the same time.
+    ///
+    /// All sessions end. A client that kept its session would trust a lock that it took after the moment.
     package func write(
         to directories: DataDirectories, in fileSystem: any FileSystem, at now: Int64
     ) throws {
-        try write(to: directories, in: fileSystem, ending: [], at: now)
+        try write(to: directories, in: fileSystem, ending: nil, at: now)
     }
 
     /// Writes the history, and then the end of these sessions, at `time` (milliseconds since 1970).
+    ///
+    /// `sessions`: nil for all.
     func write(
         to directories: DataDirectories, in fileSystem: any FileSystem,
-        ending sessions: Set<SessionID>, at time: Int64
+        ending sessions: Set<SessionID>?, at time: Int64
     ) throws {
         for directory in [directories.snapshots, directories.logs] {
             try fileSystem.makeDirectory(directory)
@@ -64,15 +68,21 @@ extension Restoration {
     /// Writes all files, and returns the last transaction.
     private func writeFiles(
         to directories: DataDirectories, in fileSystem: any FileSystem,
-        ending sessions: Set<SessionID>, at time: Int64
+        ending sessions: Set<SessionID>?, at time: Int64
     ) throws -> Zxid {
         let epoch = epoch(at: time)
         var log = TransactionLog(in: directories.logs, of: fileSystem)
         var scan = try LogScan(place.logs, from: snapshot.zxid.next, in: place.fileSystem)
         var size = 0
+        var open = snapshotSessions
         var last = snapshot.zxid
         while last < target, let (entry, _, _) = try scan.next(), entry.zxid <= target {
             last = entry.zxid
+            let bytes = entry.bytes.rawSpan
+            var reader = JuteReader(bytes)
+            let header = try TransactionHeader(from: &reader)
+            if header.type == .createSession { open.insert(header.session) }
+            if header.type == .closeSession { open.remove(header.session) }
             log.append(entry)
             size += entry.bytes.count
             guard size > 4 << 20 else { continue }
@@ -84,8 +94,7 @@ extension Restoration {
         var changes: [(session: SessionID, body: TransactionBody)] = [
             (.none, .setData("/zookeeper/config", data: [], version: -1))
         ]
-        // No server would ever delete the ephemeral znodes of sessions that it does not know.
-        changes += sessions.union(owners).sorted().map { ($0, .closeSession(ephemerals: nil)) }
+        changes += (sessions ?? open).sorted().map { ($0, .closeSession(ephemerals: nil)) }
         last = epoch.start
         for (session, body) in changes {
             last = last.next

@@ -52,8 +52,8 @@ package struct Restoration {
     package private(set) var clock = BackwardClock(nil)
 
     private(set) var place: DataPlace
-    /// The sessions with ephemeral znodes in the snapshot, if it has a part of later transactions.
-    private(set) var owners: Set<SessionID> = []
+    /// The sessions of the snapshot, and all owners of its ephemeral znodes.
+    private(set) var snapshotSessions: Set<SessionID> = []
     /// Whether damage has ended the log.
     private var isCut = false
 
@@ -220,7 +220,7 @@ package struct Restoration {
     /// its name says.
     private mutating func chooseSnapshot(upTo bound: Zxid?) throws {
         var problem: (zxid: Zxid, error: StorageError)?
-        var partial: (file: DataFile, end: Zxid, owners: Set<SessionID>)?
+        var partial: (file: DataFile, end: Zxid, sessions: Set<SessionID>)?
         var earliest: Zxid?
         for (index, file) in place.snapshots.enumerated().reversed() {
             if let bound, file.zxid > bound { continue }
@@ -241,12 +241,13 @@ package struct Restoration {
                 $0 >= listing.latestZxid ? $0 : nil
             }
             let last = trailer.lastZxid ?? shown ?? next ?? end
+            let sessions = listing.owners.union(listing.sessions.keys)
             if let bound, last > bound {
-                partial = partial ?? (file, last, listing.owners)
+                partial = partial ?? (file, last, sessions)
                 earliest = last
                 continue
             }
-            snapshot = file
+            (snapshot, snapshotSessions) = (file, sessions)
             if target < file.zxid { (target, time) = (file.zxid, nil) }
             end = max(end, target)
             // All that a snapshot has was in the log before, unless a leader has sent it.
@@ -259,13 +260,13 @@ package struct Restoration {
             }
             // A new leader's snapshot ends with the start of its epoch, which is no transaction.
             if let last = trailer.lastZxid, last > max(end, target), !last.isEpochStart {
-                (partlyThrough, owners) = (last, listing.owners)
+                partlyThrough = last
             }
             return try checkLog()
         }
         // If the log ends before the snapshot does, no later moment is complete either.
         if let partial, isCut, end < partial.end {
-            (snapshot, partlyThrough, owners) = (partial.file, partial.end, partial.owners)
+            (snapshot, partlyThrough, snapshotSessions) = partial
             return try checkLog()
         }
         if let problem { throw problem.error }

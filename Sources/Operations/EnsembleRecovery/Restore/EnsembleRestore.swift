@@ -19,6 +19,9 @@ package struct EnsembleRestore {
     /// Whether the data of another ensemble may replace data of this one.
     package var allowsOtherEnsemble = false
 
+    private static let sessionNote: Message =
+        "All sessions expire, and their ephemeral znodes are deleted."
+
     private let home: EnsembleHome
     let output: RecoveryOutput
     private let findEnsemble: () throws -> ManagedEnsemble
@@ -41,6 +44,7 @@ package struct EnsembleRestore {
         } else {
             output.show(source.account())
         }
+        output.show(EnsembleRestore.sessionNote)
         if isOnlyPlanned { return }
         var found = try findEnsemble()
         let name = found.folder.name
@@ -90,6 +94,7 @@ package struct EnsembleRestore {
         restoration.latestEpoch = max(restoration.latestEpoch, seen ?? .zero)
         restoration.epochOfOthers = restored.latest
         output.show(source.account())
+        output.show(EnsembleRestore.sessionNote)
         if seen == nil {
             restored.advise(
                 for: restoration.epoch(at: now),

@@ -133,7 +133,9 @@ extension Replica {
     }
 
     private func replaceDatabase(_ image: RawSpan, _ zxid: Zxid) throws(StorageError) {
-        sessions.replace(by: try database.restore(image, at: zxid))
+        try database.restore(image, at: zxid)
+        // A client that kept its session would trust a lock that it took after the snapshot.
+        sessions.replace(by: [:])
         preparation.pending = PendingChanges()
         if !membership.members.isEmpty { database.replaceMembership(by: membership, now) }
         checkLargeZnodes()

@@ -101,14 +101,18 @@ final class Database {
 
     /// Replaces the database by a snapshot that an administrator has sent.
     ///
-    /// The history continues at `zxid`. Returns the sessions in the snapshot.
-    func restore(_ image: RawSpan, at zxid: Zxid) throws(StorageError) -> Sessions {
+    /// The history continues at `zxid`, without the ephemeral znodes of the snapshot.
+    func restore(_ image: RawSpan, at zxid: Zxid) throws(StorageError) {
         var loader = DatabaseLoader(tree)
         loader.reset()
         _ = try SnapshotImage.read(image, into: &loader)
+        for session in tree.ephemeralOwners {
+            let header = TransactionHeader(
+                session: session, cxid: .restored, zxid: zxid, time: 0, type: .closeSession)
+            _ = tree.apply(Transaction(header: header, body: .closeSession(ephemerals: nil)))
+        }
         tree.lastProcessed = zxid
         digests.removeAll()
-        return loader.sessionTimeouts
     }
 
     // MARK: Transactions
