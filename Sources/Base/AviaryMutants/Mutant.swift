@@ -122,6 +122,14 @@ package enum Mutant: String, CaseIterable, Sendable {
     /// The ephemeral znodes of a session stay when it ends.
     case ephemeralsStay
 
+    // MARK: Locks
+    /// A server answers the owner of ephemeral znodes as long as it has a role.
+    case leaseMissing
+    /// A leader confirms sessions without asking a majority.
+    case leaseWithoutMajority
+    /// A server answers until the lease ends, and relies on closing the connection then.
+    case lateAnswersSent
+
     // MARK: A lost majority
     /// A recovery continues with the first disk that can be read, not with the best one.
     case anyDiskRecovered

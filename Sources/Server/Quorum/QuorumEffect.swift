@@ -120,6 +120,8 @@ package enum QuorumEffect: Equatable, Sendable {
     case sessionLeft(SessionID)
     /// The oldest sync of this server's clients is complete.
     case syncCompleted
+    /// The answer to the oldest call of `confirmTouches`.
+    case touchesConfirmed
 
     // Changes of the membership, if `reconfigEnabled` allows them.
 

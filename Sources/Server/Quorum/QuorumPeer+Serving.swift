@@ -81,6 +81,16 @@ extension QuorumPeer {
         learner?.touch(session, timeout: timeout)
     }
 
+    /// Tells the leader of the active clients now, before all later requests.
+    package mutating func reportTouches() { learner?.reportTouches(&context) }
+
+    /// Asks for the proof that a leader with a quorum has all touches so far; also while leading.
+    package mutating func confirmTouches() {
+        if leader?.isEstablished == true { leader?.afterProof(.touchesConfirmed, nil, &context) }
+        reportTouches()
+        revalidate(.none, timeout: 0)
+    }
+
     /// Asks the leader whether a session may move to this server.
     package mutating func revalidate(_ session: SessionID, timeout: Int32) {
         learner?.revalidate(session, timeout: timeout, &context)

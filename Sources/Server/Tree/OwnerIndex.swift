@@ -97,7 +97,7 @@ struct OwnerIndex: ~Copyable {
         return place
     }
 
-    private func head(of kind: OwnerKind) -> Int32 {
+    fileprivate func head(of kind: OwnerKind) -> Int32 {
         switch kind {
         case .persistent: -1
         case .ephemeral(let session): sessions[session] ?? -1
@@ -120,6 +120,11 @@ extension DataTree {
     /// Returns the ephemerals of a session, sorted.
     package func ephemerals(of session: SessionID) -> [Path] {
         ownedPaths(.ephemeral(session))
+    }
+
+    /// Returns whether a session has ephemerals.
+    package func hasEphemerals(of session: SessionID) -> Bool {
+        owners.head(of: .ephemeral(session)) >= 0
     }
 
     /// Returns the newest ephemerals of a session, and the number of all.

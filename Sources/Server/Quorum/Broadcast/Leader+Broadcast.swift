@@ -167,22 +167,4 @@ extension Leader {
         majorityAnswered(confirmedRound(context), &context)
         answerSyncs(&context)
     }
-
-    private mutating func receivedRevalidate(
-        _ packet: QuorumPacket, at index: Int, _ context: inout PeerContext
-    ) {
-        guard let asked = packet.revalidation else {
-            return drop(learners[index].link, &context)
-        }
-        context.effects.addLocal(
-            .revalidateAsked(learners[index].link, asked.session, timeout: asked.timeout))
-    }
-
-    /// Tells a learner whether a session may move to it.
-    mutating func answerRevalidate(
-        _ link: LinkID, _ session: SessionID, isValid: Bool, _ context: inout PeerContext
-    ) {
-        guard learners.contains(where: { $0.link == link && $0.isForwarding }) else { return }
-        context.effects.send(link, QuorumPacket(session, isValid: isValid))
-    }
 }

@@ -142,14 +142,21 @@ extension Learner {
         if isServing { clients.touched(session, timeout: timeout) }
     }
 
+    /// Tells the leader of the active clients now, and not with the answer to its next ping.
+    mutating func reportTouches(_ context: inout PeerContext) {
+        if isServing { answerPing(.zero, &context) }
+    }
+
     mutating func revalidate(
         _ session: SessionID, timeout: Int32, for observer: LinkID? = nil,
         _ context: inout PeerContext
     ) {
         guard let link, isServing else { return }
         clients.questions.askedAbout(session, for: observer)
-        clients.places.moved(session, to: observer)
-        if observer != nil { context.effects.addLocal(.sessionLeft(session)) }
+        if session != .none {
+            clients.places.moved(session, to: observer)
+            if observer != nil { context.effects.addLocal(.sessionLeft(session)) }
+        }
         var writer = JuteWriter(capacity: 12)
         writer.writeInt64(session.rawValue)
         writer.writeInt32(timeout)
@@ -170,6 +177,8 @@ extension Learner {
         if !isValid { clients.places.ended(session) }
         if let link = clients.questions.answered(session) {
             observers?.answer(link, packet, &context)
+        } else if session == .none {
+            context.effects.addLocal(.touchesConfirmed)
         } else if !clients.questions.isAskedAgain(session) {
             context.effects.addLocal(.revalidated(session, isValid: isValid))
         }

@@ -30,6 +30,8 @@ extension Learner {
                 revalidate(session, timeout: timeout, for: link, &context)
             case .touches(let touches):
                 for touch in touches { self.touch(touch.session, timeout: touch.timeout) }
+                // The observer's leases need its touches to reach the leader before its later packets.
+                if !touches.isEmpty { reportTouches(&context) }
             }
         }
     }

@@ -21,29 +21,48 @@ struct SyncQueue {
     }
 
     private var waiting: [Waiting] = []
+    /// The questions about sessions, which wait only for their round.
+    private var questions: [(effect: QuorumEffect, round: Int64, link: LinkID?)] = []
     /// The last round that was sent.
     private(set) var sent: Int64 = 0
     /// The round in progress that syncs wait for.
     private var current: Int64?
 
     var count: Int { waiting.count }
-    var isEmpty: Bool { waiting.isEmpty }
+    var isEmpty: Bool { waiting.isEmpty && questions.isEmpty }
 
     /// Adds a sync, which waits for the commit of `zxid` and for the next round.
     mutating func add(_ zxid: Zxid, for link: LinkID?) {
         waiting.append(Waiting(zxid: zxid, round: sent + 1, link: link))
     }
 
-    /// Forgets the syncs of a learner that is gone.
-    mutating func remove(_ link: LinkID) { waiting.removeAll { $0.link == link } }
+    /// Adds an effect that waits for the next round.
+    mutating func add(_ effect: QuorumEffect, for link: LinkID?) {
+        questions.append((effect, sent + 1, link))
+    }
+
+    /// Returns the effects whose round a quorum has answered, in order.
+    mutating func takeEffects(_ confirmed: Int64) -> [QuorumEffect] {
+        let count = questions.prefix { $0.round <= confirmed }.count
+        defer { questions.removeFirst(count) }
+        return questions.prefix(count).map(\.effect)
+    }
+
+    /// Forgets the syncs and questions of a learner that is gone.
+    mutating func remove(_ link: LinkID) {
+        waiting.removeAll { $0.link == link }
+        questions.removeAll { $0.link == link }
+    }
 
     /// Whether syncs wait for a round that has not begun, and none is in progress.
-    var needsRound: Bool { current == nil && waiting.last.map { $0.round > sent } ?? false }
+    var needsRound: Bool {
+        current == nil && max(waiting.last?.round ?? 0, questions.last?.round ?? 0) > sent
+    }
 
     /// Begins a round; returns its number for the pings.
     mutating func beginRound() -> Int64 {
         sent += 1
-        if !waiting.isEmpty { current = current ?? sent }
+        if !isEmpty { current = current ?? sent }
         return sent
     }
 
@@ -86,7 +105,9 @@ extension Leader {
         guard !syncs.isEmpty else { return }
         if syncs.needsRound { confirmLeadership(&context) }
         let firstOpen = context.history.tail.first?.zxid ?? Zxid(.max)
-        answer(syncs.takeAnswered(confirmedRound(context)) { $0 < firstOpen }, &context)
+        let confirmed = confirmedRound(context)
+        answer(syncs.takeAnswered(confirmed) { $0 < firstOpen }, &context)
+        for effect in syncs.takeEffects(confirmed) { context.effects.addLocal(effect) }
         if syncs.needsRound { confirmLeadership(&context) }
     }
 

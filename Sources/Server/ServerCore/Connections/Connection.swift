@@ -99,6 +99,8 @@ final class Connection {
     var timeout: Int32 = 0
     /// The tracked session; only on a leader and on a standalone server, or if it is local.
     var tracked: TrackedSession?
+    /// The lease; only in an ensemble, and while the session may have ephemeral znodes.
+    var lease: SessionLease?
     var credentials: [Identity]
     /// The state of a login with DIGEST-MD5; nil before the first token.
     var login: DigestMD5Exchange?
@@ -120,7 +122,7 @@ final class Connection {
     var heldSince: Int64?
     /// The last such time that is over.
     var held: (since: Int64, until: Int64)?
-    /// Learner only: results up to this zxid belong to earlier connections of the session.
+    /// Results up to this zxid belong to earlier connections of the session.
     var predecessorEnd = Zxid.none
     /// Learner only: writes of earlier connections of the session whose results are still to come,
     /// at whatever zxid.

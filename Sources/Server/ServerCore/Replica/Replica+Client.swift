@@ -97,8 +97,11 @@ extension Replica {
     /// `end`: how the records of clients name it.
     func close(_ connection: Connection, _ end: ClientRecord.Event = .closed) {
         guard connection.state != .closing else { return }
+        // The holder of a lock gets only what leaves at once, because it trusts the lock while bytes arrive.
+        let isHolder =
+            connection.state == .established && tree.hasEphemerals(of: connection.session)
         forget(connection, end)
-        emit(.closeClient(connection.id))
+        emit(isHolder ? .resetClient(connection.id) : .closeClient(connection.id))
     }
 
     /// Closes the connection at once, and discards all its unsent output, also that in the kernel.

@@ -78,7 +78,7 @@ extension Replica {
     /// The latest time for the next call of `hitDeadline`, in monotonic milliseconds; nil if none
     /// is needed.
     package var nextDeadline: Int64? {
-        var earliest = peer?.nextDeadline ?? .max
+        var earliest = min(peer?.nextDeadline ?? .max, leases.nextDeadline)
         if isPrimary {
             earliest = min(
                 earliest, sessions.tracker.nextDeadline ?? .max, reaper.nextDeadline ?? .max)
@@ -96,6 +96,7 @@ extension Replica {
         renewDelayedSessions()
         continueTransfers()
         peer?.hitDeadline(now: now.monotonicMilliseconds)
+        checkLeases()
         expireSessions()
         expireLocalSessions()
         closeSilentConnections()
@@ -110,6 +111,7 @@ extension Replica {
     /// Performs all effects of the last event, until none is left.
     func settle() {
         appendBatch()
+        if leases.nextQuestion <= now.monotonicMilliseconds { askAboutLeases() }
         while role != .failed, let effects = peer?.takeEffects(), !effects.isEmpty {
             for effect in effects where role != .failed {
                 do throws(StorageError) { try perform(effect) } catch { failed(error) }
@@ -188,7 +190,7 @@ extension Replica {
                     touch.session, timeout: touch.timeout, now: now.monotonicMilliseconds)
             }
         case .revalidateAsked(let link, let session, let timeout):
-            metrics.add(.revalidateCount)
+            if session != .none { metrics.add(.revalidateCount) }
             if isEnding(session) { return awaitEnd(of: session, for: link) }
             let isValid = sessions.tracker.touch(
                 session, timeout: timeout, now: now.monotonicMilliseconds)
@@ -197,6 +199,7 @@ extension Replica {
         case .revalidated(let session, let isValid): revalidated(session, isValid: isValid)
         case .sessionLeft(let session): left(session)
         case .syncCompleted: syncCompleted()
+        case .touchesConfirmed: touchesConfirmed()
         default: break
         }
     }
@@ -239,6 +242,7 @@ extension Replica {
         stopwatch.roleChanged(now: now.monotonicMilliseconds)
         closeAllSessions()
         awaited.forgetWrites()
+        leases = LeaseRenewals()
         leaveReadOnlyMode()
         writes.removeAll()
         reaper.stop()

@@ -63,6 +63,7 @@ extension Replica {
                 close(connection)
                 return false
             }
+            renewLease(connection)
             return true
         }
         // At most every 20 ms: often enough for every session timeout, seldom enough to keep reads
@@ -71,6 +72,7 @@ extension Replica {
         if elapsed ?? 20 >= 20 {
             connection.touchedAt = now.monotonicMilliseconds
             peer?.touch(connection.session, timeout: connection.timeout)
+            renewLease(connection)
         }
         return true
     }
@@ -167,6 +169,7 @@ extension Replica {
                 refusal = .ephemeralOnLocalSession
             }
         }
+        if request.createsEphemeral { beginLease(beforeWriteOf: connection) }
         enqueue(connection, xid: xid, type, .write)
         let last = connection.outstanding.count - 1
         if settings.isAudited {

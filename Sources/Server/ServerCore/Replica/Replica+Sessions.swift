@@ -88,18 +88,30 @@ extension Replica {
         connection.session = session
         if takeOverLocally(session, connection) { return }
         if isReadOnly { return refuseSession(connection) }
+        if role == .standalone { return continueSession(connection) }
+        // The next leader knows only the timeout in the log. A client must not trust a longer one.
+        connection.timeout = min(connection.timeout, sessions.timeouts[session] ?? .max)
+        beginLease(connection)
         if isPrimary {
-            if isEnding(session) { return awaitEnd(of: session, connection) }
-            guard
-                sessions.tracker.touch(
-                    session, timeout: connection.timeout, now: now.monotonicMilliseconds)
-            else { return refuseSession(connection) }
-            established(connection, session)
+            _ = sessions.tracker.touch(
+                session, timeout: connection.timeout, now: now.monotonicMilliseconds)
+            ask(.handshake(connection.id))
         } else {
             metrics.add(.connectionRevalidateCount)
             awaited.expectSession(session, at: connection.id)
             peer?.revalidate(session, timeout: connection.timeout)
         }
+    }
+
+    /// Lets a session continue at a connection, on a leader or a standalone server.
+    func continueSession(_ connection: Connection) {
+        let session = connection.session
+        if isEnding(session) { return awaitEnd(of: session, connection) }
+        guard
+            sessions.tracker.touch(
+                session, timeout: connection.timeout, now: now.monotonicMilliseconds)
+        else { return refuseSession(connection) }
+        established(connection, session)
     }
 
     func refuseSession(_ connection: Connection) {
@@ -145,6 +157,10 @@ extension Replica {
         } else if isPrimary {
             connection.tracked = sessions.tracker[session]
             connection.tracked?.owner = .local
+        }
+        // After a slow handshake, the response waits for a new confirmation.
+        if connection.lease?.isFresh(at: now.monotonicMilliseconds) == false {
+            _ = touch(connection)
         }
         record(.connected, connection)
         connection.output.writeConnectResponse(

@@ -47,6 +47,7 @@ package final class Replica {
     /// Leader and standalone only: clients and learners that wait until the end of a session is
     /// committed.
     var endWaiters = EndWaiters()
+    var leases = LeaseRenewals()
     var clients: ClientTable
     var output: PendingOutput
     var turns: Turns
@@ -150,6 +151,7 @@ package final class Replica {
         if !accounting.words.isEmpty { accountForWords() }
         for connection in output.connections {
             connection.isDirty = false
+            guard connection.owedBytes > 0, leaseAllowsOutput(connection) else { continue }
             if connection.sharedOutput.byteCount > 0 {
                 let piece = connection.sharedOutput.take(settings.shares.sharedBytesPerTurn)
                 pass(piece.bytes, of: connection, to: body)

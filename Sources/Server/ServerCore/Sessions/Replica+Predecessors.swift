@@ -31,7 +31,6 @@ extension Replica {
     /// Separates the requests of the session's earlier connections from those of its new
     /// connection.
     func notePredecessors(_ connection: Connection, _ session: SessionID) {
-        guard !isPrimary else { return }
         connection.predecessorWrites = awaited.takeWrites(of: session)
         connection.predecessorEnd = peer?.lastLogged ?? .none
     }

@@ -11,6 +11,8 @@ extension Replica {
     package var applied: Zxid { lastZxid }
     /// The digest of the whole tree after the last applied transaction.
     package var treeDigest: UInt64 { tree.digest }
+    /// Returns whether the tree has ephemeral znodes of a session.
+    package func hasEphemerals(of session: SessionID) -> Bool { tree.hasEphemerals(of: session) }
     /// The database in memory, in the form of a snapshot.
     ///
     /// Before a server is up to date with a leader, this can contain more than the committed data.
