@@ -30,6 +30,9 @@ struct MutantHunt {
                     if mutant.isOfRecipes {
                         return SimulationRun(.recipes, seed: seed).report().failure
                     }
+                    if mutant.isOfLocks {
+                        return SimulationRun(.locks, seed: seed).report().failure
+                    }
                     if mutant.isOfDisasters {
                         return SimulationRun(.disasters, seed: seed).report().failure
                     }
@@ -60,6 +63,11 @@ struct MutantHunt {
                 true
             default: false
             }
+        }
+
+        /// Whether only the holders of locks can show the mutant.
+        fileprivate var isOfLocks: Bool {
+            [.leaseMissing, .leaseWithoutMajority, .lateAnswersSent].contains(self)
         }
 
         /// Whether only the loss of a majority can show the mutant.

@@ -12,7 +12,7 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
-        KIND is --peers, --ensemble, --planned, --recipes, --disasters, --files or --repairs
+        KIND is --peers, --ensemble, --planned, --recipes, --locks, --disasters, --files or --repairs
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -40,7 +40,7 @@ struct Simulate {
             // The servers behave no differently with recipes, or if their disks are only imagined
             // to be lost.
             program.campaign.kinds =
-                serverKinds + (program.wantsDigests ? [] : [.recipes, .disasters, .files])
+                serverKinds + (program.wantsDigests ? [] : [.recipes, .locks, .disasters, .files])
         }
         OwnProcess.end(program.run())
     }
@@ -58,6 +58,7 @@ struct Simulate {
             case "--ensemble": campaign.kinds.append(.ensemble)
             case "--planned": campaign.kinds.append(.planned)
             case "--repairs": campaign.kinds.append(.repairs)
+            case "--locks": campaign.kinds.append(.locks)
             case "--recipes": campaign.kinds.append(.recipes)
             case "--disasters": campaign.kinds.append(.disasters)
             case "--files": campaign.kinds.append(.files)

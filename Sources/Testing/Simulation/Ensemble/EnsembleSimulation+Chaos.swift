@@ -85,6 +85,7 @@ extension EnsembleSimulation {
         case .purge: server.disk?.purge()
         case .brokenOff: lastWord = CrashAfterPacket(&random)
         case .strandedLeader: strandLeader(&random)
+        case .cutOff: cutOff(host, &random)
         case .latecomer: awaitLatecomer(&random)
         case .flippedBits: flipBits(host, &random)
         case .misdirectedWrite: misdirectWrite(host, &random)
@@ -93,7 +94,7 @@ extension EnsembleSimulation {
         }
     }
 
-    private var leaders: [Int] {
+    var leaders: [Int] {
         servers.indices.filter {
             if case .leading = servers[$0].replica?.currentRole { true } else { false }
         }

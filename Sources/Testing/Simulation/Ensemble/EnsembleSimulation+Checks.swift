@@ -67,6 +67,7 @@ extension EnsembleSimulation {
                 copies: { servers.map { ($0.id, $0.lastVouched) } }, fail)
         }
         server.isServing = true
+        holders?.check(replica, of: server.id)
         checkConfiguration(replica, server)
         compareTrees(replica, server)
     }

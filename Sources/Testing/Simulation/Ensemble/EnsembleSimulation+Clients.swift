@@ -22,7 +22,7 @@ extension EnsembleSimulation {
                 inspect(number)
             } else if clients[number].isOperator {
                 operate(number)
-            } else if admin is SupervisedRepairs, random.chance(7, in: 8) {
+            } else if admin is SupervisedRepairs || holders != nil, random.chance(7, in: 8) {
                 // Most of such a run is waiting time.
                 break
             } else if admin != nil, isCalm, random.chance(3, in: 4) {

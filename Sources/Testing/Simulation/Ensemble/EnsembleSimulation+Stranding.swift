@@ -13,13 +13,11 @@ extension EnsembleSimulation {
     enum StrandedStep {
         case quiet
         case back
+        case frozen
     }
 
     /// Isolates the leader from all other servers, but not from its clients.
     func strandLeader(_ random: inout SeededGenerator) {
-        let leaders = servers.indices.filter {
-            if case .leading = servers[$0].replica?.currentRole { true } else { false }
-        }
         guard let leader = random.pick(leaders), quietUntil < now else { return }
         count("stranded")
         for other in servers.indices where other != leader {
@@ -32,10 +30,27 @@ extension EnsembleSimulation {
             .stranded(host: leader, .back), at: now + random.number(1_300_000...2_300_000))
     }
 
+    /// Parts a server from the others, alone or with the leader.
+    func cutOff(_ host: Int, _ random: inout SeededGenerator) {
+        count("cut off")
+        let apart = [host] + (random.chance(1, in: 2) ? leaders : [])
+        for one in apart {
+            for other in servers.indices where !apart.contains(other) {
+                network.block(from: one, to: other)
+                network.block(from: other, to: one)
+            }
+        }
+        guard random.chance(1, in: 3) else { return }
+        queue.schedule(.stranded(host: host, .frozen), at: now + random.number(0...600_000))
+    }
+
     func goOn(_ step: StrandedStep, _ host: Int) {
         guard !isCalm else { return }
         switch step {
         case .quiet: quietUntil = now + 2_500_000
+        case .frozen:
+            servers[host].stoppedUntil = now + 1_000_000
+            stands(host, for: 1_000_000)
         case .back:
             guard servers[host].replica != nil else { return healNetwork() }
             // It starts like a server of Apache ZooKeeper: with a snapshot of all logged

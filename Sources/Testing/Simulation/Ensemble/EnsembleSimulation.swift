@@ -17,6 +17,7 @@ package final class EnsembleSimulation {
         case start(host: Int)
         case client(Int)
         case guest(Int)
+        case holders
         case stranded(host: Int, StrandedStep)
         case chaos
     }
@@ -80,6 +81,8 @@ package final class EnsembleSimulation {
     let admin: (any SimulatedOperator)?
     /// The clients that use recipes; nil in most runs.
     private(set) var guests: RecipeGuests?
+    /// The clients that hold locks; nil in most runs.
+    private(set) var holders: LockHolders?
     /// The losses of disks that are only imagined; nil in most runs.
     private let disasters: Disasters?
     /// Whether servers lose whole files in this run; only then do they keep their `KnownZxids`.
@@ -112,7 +115,8 @@ package final class EnsembleSimulation {
         seed: UInt64, chaosTime: Int64? = nil, startTime: Int64 = 300_000,
         limits: RunLimits = RunLimits(), powerGoesAt: CrashPoint? = nil, isTraced: Bool = false,
         naming: ServerNaming = .plain, operator admin: (any SimulatedOperator)? = nil,
-        guestCount: Int = 0, hasDisasters: Bool = false, losesFiles: Bool = false
+        guestCount: Int = 0, hasDisasters: Bool = false, losesFiles: Bool = false,
+        hasLockHolders: Bool = false
     ) {
         self.seed = seed
         self.powerGoesAt = powerGoesAt
@@ -141,8 +145,10 @@ package final class EnsembleSimulation {
         self.schedule = FaultSchedule(
             admin is SupervisedRepairs
                 ? SupervisedRepairs.faults
-                : EnsembleSimulation.faultKinds
-                    + repeatElement(.lostFiles, count: losesFiles ? 12 : 0),
+                : hasLockHolders
+                    ? LockHolders.faults
+                    : EnsembleSimulation.faultKinds
+                        + repeatElement(.lostFiles, count: losesFiles ? 12 : 0),
             random: random.fork(), limits: limits)
         self.restlessness = [1, 1, 5, 20][random.below(4)]
         // The steps of a planned change are tested, so its servers take fewer snapshots.
@@ -155,12 +161,13 @@ package final class EnsembleSimulation {
         self.clientsRepeat = random.chance(1, in: 2)
         self.preallocationMax = [0, 0, 3000, 20_000][random.below(4)]
         self.random = random
+        let rates: ClosedRange<Int64> = hasLockHolders ? 990...1010 : 900...1100
         for number in 1...voters + observers + spares {
             let server = SimulatedServer(
                 id: naming.id(number), joining: naming.member(number, .observer),
                 membership: membership, isDynamic: isReconfiguring)
             server.clockError = self.random.number(-5000...5000)
-            if areClocksSkewed { server.clock.rate = self.random.number(900...1100) }
+            if areClocksSkewed { server.clock.rate = self.random.number(rates) }
             server.isKnown = number <= voters + observers
             servers.append(server)
         }
@@ -169,6 +176,7 @@ package final class EnsembleSimulation {
             client.isOperator = number == 4
             clients.append(client)
         }
+        if hasLockHolders { holders = LockHolders(self, random: SeededGenerator(seed: ~seed)) }
         if guestCount > 0 {
             guests = RecipeGuests(self, count: guestCount, random: SeededGenerator(seed: ~seed))
         }
@@ -195,6 +203,7 @@ package final class EnsembleSimulation {
         for guest in guests?.guests.indices ?? 0..<0 {
             queue.schedule(.guest(guest), at: 400_000)
         }
+        if holders != nil { queue.schedule(.holders, at: 200_000) }
         queue.schedule(.chaos, at: 500_000)
         run(until: limits.chaosTime ?? chaosTime)
         if disasters != nil { return failure }
@@ -250,7 +259,7 @@ package final class EnsembleSimulation {
             case .closed(_, let host), .deadline(let host, _), .synced(let host, _, _),
                 .logRead(let host, _, _):
                 host
-            case .start, .client, .guest, .stranded, .chaos: nil
+            case .start, .client, .guest, .holders, .stranded, .chaos: nil
             }
         return host.flatMap { $0 < servers.count ? servers[$0] : nil }
     }
@@ -275,6 +284,9 @@ package final class EnsembleSimulation {
         case .client(let number): act(number)
         case .guest(let number):
             if let next = guests?.act(number) { queue.schedule(.guest(number), at: next) }
+        case .holders:
+            holders?.act()
+            if !isCalm { queue.schedule(.holders, at: now + 4000) }
         case .stranded(let host, let step): goOn(step, host)
         case .chaos: doHarm()
         }
@@ -289,6 +301,8 @@ package final class EnsembleSimulation {
     func deliver(_ event: SimulatedNetwork.Event, at end: SimulatedNetwork.End, to host: Int) {
         if host < servers.count {
             deliverToServer(event, at: end, to: host)
+        } else if host >= LockHolders.firstHost {
+            holders?.received(event, at: end, host: host)
         } else if host >= RecipeGuests.firstHost {
             guests?.received(event, at: end, host: host)
         } else {
@@ -339,7 +353,7 @@ package final class EnsembleSimulation {
                 losesFiles
                 ? "files"
                 : admin == nil ? "ensemble" : admin is SupervisedRepairs ? "repairs" : "planned"
-            let kind = disasters != nil ? "disasters" : usual
+            let kind = disasters != nil ? "disasters" : holders != nil ? "locks" : usual
             failure = "\(kind) seed \(seed), \(now) us: \(reason)"
             trace { reason }
         }

@@ -39,6 +39,8 @@ package enum Fault: String, CaseIterable, Sendable {
     case clockJump
     /// The leader is alone for a while, and returns with transactions that no other server has.
     case strandedLeader
+    /// One or two servers lose the others, but not their clients. Some freeze soon afterwards.
+    case cutOff
     /// A server restarts, and the members change while the leader synchronizes it.
     case latecomer
     /// Bits of a file change on the disk.

@@ -50,7 +50,7 @@ extension QuorumSimulation {
             count("purge")
             servers[host].disk.purge()
         case .brokenOff: lastWord = CrashAfterPacket(&random)
-        case .powerLoss, .failedWrite, .fullDisk, .clockJump, .strandedLeader, .latecomer,
+        case .powerLoss, .failedWrite, .fullDisk, .clockJump, .strandedLeader, .cutOff, .latecomer,
             .flippedBits, .misdirectedWrite, .lostFiles:
             break
         }

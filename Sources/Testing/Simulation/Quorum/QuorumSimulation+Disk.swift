@@ -153,7 +153,7 @@ extension QuorumSimulation {
             count("sync completed")
         case .revalidateAsked(let link, let session, _):
             servers[host].peer?.answerRevalidate(link, session, isValid: true)
-        case .revalidated:
+        case .revalidated, .touchesConfirmed:
             count("revalidated")
         case .sessionsTouched, .membershipProposed, .membershipCommitted:
             break

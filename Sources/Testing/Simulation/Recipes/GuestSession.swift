@@ -158,28 +158,14 @@ final class GuestSession {
             }
         case .received(let bytes):
             unread += bytes
-            while self.end == end, let frame = nextFrame() { read(frame, ensemble) }
+            while self.end == end, let frame = unread.takeFrame() { read(frame, ensemble) }
         }
-    }
-
-    private func nextFrame() -> [UInt8]? {
-        let bytes = unread
-        var reader = JuteReader(bytes.rawSpan)
-        guard let length = try? reader.readInt32(), length >= 0,
-            let frame = try? reader.readBytes(count: Int(length))
-        else { return nil }
-        unread.removeFirst(4 + Int(length))
-        return frame
     }
 
     private func write(_ ensemble: EnsembleSimulation, _ body: (inout JuteWriter) -> Void) {
         guard let end else { return }
-        var writer = JuteWriter()
-        let start = writer.beginFrame()
-        body(&writer)
-        writer.endFrame(start)
         lastSent = ensemble.now / 1000
-        ensemble.network.send(end, writer.copyBytes(), now: ensemble.now)
+        ensemble.network.send(end, [UInt8](frame: body), now: ensemble.now)
     }
 
     private func send(

@@ -10,6 +10,8 @@ package struct SimulationRun: Sendable {
         case planned
         /// Complete servers with clients that use recipes, such as locks.
         case recipes
+        /// Complete servers that are cut off from each other, and clients that hold locks.
+        case locks
         /// Complete servers, and what would be left if some of them lost their disks.
         case disasters
         /// Complete servers that also lose whole logs and snapshots.
@@ -76,14 +78,14 @@ package struct SimulationRun: Sendable {
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
                 counts: simulation.counts)
-        case .ensemble, .planned, .recipes, .disasters, .files, .repairs:
+        case .ensemble, .planned, .recipes, .locks, .disasters, .files, .repairs:
             let simulation = EnsembleSimulation(
                 seed: seed, limits: limits, isTraced: isTraced,
                 operator: kind == .planned
                     ? PlannedChange(seed: seed)
                     : kind == .repairs ? SupervisedRepairs(seed: seed) : nil,
                 guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters,
-                losesFiles: kind == .files)
+                losesFiles: kind == .files, hasLockHolders: kind == .locks)
             let failure = simulation.run()
             return Report(
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
