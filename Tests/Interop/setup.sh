@@ -117,6 +117,7 @@ c_client() {
 curator_client() {
     local classes=$tools/curator sources=Tests/Interop/harness/programs
     [ "$classes/CuratorSections.class" -nt $sources/CuratorSections.java ] &&
+        [ "$classes/CuratorLatches.class" -nt $sources/CuratorLatches.java ] &&
         [ "$classes/CuratorExchanges.class" -nt $sources/CuratorExchanges.java ] && return
     javac -d "$classes" -cp '/usr/share/java/*' $sources/Curator*.java
 }

@@ -15,6 +15,7 @@ there are no small disks, because they need a mount, and reconfigEnabled is fals
 """
 import argparse
 import collections
+import contextlib
 import json
 import os
 import pathlib
@@ -32,6 +33,7 @@ sys.path.insert(0, str(HERE.parent / "Interop"))
 import checker  # noqa: E402
 import history  # noqa: E402
 import idlers  # noqa: E402
+import locks  # noqa: E402
 import namespaces  # noqa: E402
 import proxies  # noqa: E402
 from harness import places  # noqa: E402
@@ -107,7 +109,7 @@ class Run:
         def made():
             session = self.world.servers[1].session(timeout_ms=10000)
             try:
-                for path in ("/r", "/s", "/s/0", "/s/1", "/p", "/e"):
+                for path in ("/r", "/s", "/s/0", "/s/1", "/p", "/e", locks.FOLDER):
                     # An earlier attempt may have created it.
                     assert trees.create(session, path) in (path, -110)
                 return True
@@ -121,8 +123,12 @@ class Run:
             plan = {"seed": self.plan["seed"], "name": f"c{number}", "clients": self.plan["clients"], "servers": servers,
                     "file": str(self.folder / f"history-{number}.jsonl"), "session": self.plan["session"], "pause": self.plan["pause"],
                     "keys": [f"/r/{key}" for key in range(self.plan["keys"])], "parents": ["/s/0", "/s/1"]}
-            command = [*self.world.network.prefix_of_clients, sys.executable, str(HERE / "client.py"), json.dumps(plan)]
-            said = open(self.folder / f"client-{number}.txt", "w")
+            self.start_client("client.py", plan)
+        self.start_client("locks.py", {"servers": servers, "file": str(self.folder / "locks.jsonl")})
+
+    def start_client(self, program, plan):
+        command = [*self.world.network.prefix_of_clients, sys.executable, str(HERE / program), json.dumps(plan)]
+        with open(self.folder / f"client-{len(self.clients)}.txt", "w") as said:
             self.clients.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=said, stderr=subprocess.STDOUT, text=True))
 
     def tell_clients(self, word):
@@ -146,7 +152,8 @@ class Run:
         (self.folder / "trees.json").write_text(json.dumps({"ended": time.monotonic_ns(), "trees": trees, "gone": gone}))
         self.tell_clients("end")
         for number, each in enumerate(self.clients):
-            each.stdin.close()
+            with contextlib.suppress(BrokenPipeError):
+                each.stdin.close()
             if each.wait(60):
                 self.complaints.append(f"client {number}: {(self.folder / f'client-{number}.txt').read_text()[-600:]}")
 
@@ -163,6 +170,8 @@ class Run:
         gone = {each.session for each in self.records() if each.session and each.kind in ("closed", "left", "expired")}
         trees = {number: self.world.tree(number) for number in self.world.servers}
         first = next(iter(trees))
+        if trees[first][locks.FOLDER][1]["numChildren"]:
+            return None
         if any(stat["ephemeralOwner"] in gone for _, stat in trees[first].values()) or self.world.tree(first) != trees[first]:
             return None
         return trees, sorted(gone)
@@ -206,8 +215,9 @@ def judged(folder):
     late = {each.session for each in records if each.kind == "expired"} - set(end["gone"]) if "gone" in end else set()
     told = checker.History([each for each in records if each.kind != "living" and not (each.kind == "expired" and each.session in late)],
                            trees, end["ended"], living)
+    report["locks"], overlaps = locks.overlaps(path.with_name("locks.jsonl"), json.loads(path.with_name("plan.json").read_text())["kinds"])
     return {**report, "longest_gap": round(checker.longest_gap(told) / 1e9, 2), "stale": checker.stale_after_sync(told),
-            "complaints": checker.check(told)}
+            "complaints": checker.check(told) + overlaps}
 
 
 # Several runs
@@ -274,6 +284,7 @@ def series(options):
     print(f"\n{len(reports)} runs, {mixed} of them with Apache ZooKeeper; {sum(each['operations'] for each in reports)} operations; "
           f"longest gap {max(each['longest_gap'] for each in reports)} s")
     print(f"{sum(faults.values())} faults: {listed(faults)}")
+    print(f"locks whose expiry was judged: {sum(each.get('locks', 0) for each in reports)}")
     print(f"needless elections: {notes.pop('needless elections', 0)}")
     if missed:
         print(f"{sum(missed.values())} found nothing to be done to: {listed(missed)}")
