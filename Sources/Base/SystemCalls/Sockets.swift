@@ -10,8 +10,10 @@
 
 #if canImport(Glibc)
     let streamSocket = CInt(SOCK_STREAM.rawValue)
+    private let datagramSocket = CInt(SOCK_DGRAM.rawValue)
 #else
     let streamSocket = SOCK_STREAM
+    private let datagramSocket = SOCK_DGRAM
 #endif
 
 // Inside a namespace, its own members would hide these functions of the C library.
@@ -50,16 +52,25 @@ package struct NetworkAddress: Hashable, Sendable {
     package init(systemFormat: [UInt8]) { bytes = systemFormat }
 
     /// Asks the resolver for the name of the host; nil if it has none.
-    package func lookUpName() -> String? {
+    package func lookUpName() -> String? { hostText(NI_NAMEREQD) }
+
+    /// The host as digits, with the zone of an IPv6 address.
+    package var numericHost: String? { hostText(NI_NUMERICHOST) }
+
+    private func hostText(_ flags: CInt) -> String? {
         var name = [CChar](repeating: 0, count: Int(NI_MAXHOST))
         let code = unsafe call {
-            unsafe getnameinfo($0, $1, &name, socklen_t(name.count), nil, 0, NI_NAMEREQD)
+            unsafe getnameinfo($0, $1, &name, socklen_t(name.count), nil, 0, flags)
         }
         return code == 0 ? text(name) : nil
     }
 
     /// The resolver's reason why a name has no address.
-    package struct UnknownHost: Error { package let reason: String }
+    package struct UnknownHost: Error {
+        package let reason: String
+        /// Whether the lookup has failed, so that the name may exist.
+        package let isTemporary: Bool
+    }
 
     /// Returns the addresses of a host: with `version`, only those of IPv4 or IPv6.
     ///
@@ -74,7 +85,9 @@ package struct NetworkAddress: Hashable, Sendable {
         var list: UnsafeMutablePointer<addrinfo>? = nil
         let code = unsafe getaddrinfo(host, String(port), &hints, &list)
         guard code == 0 else {
-            throw UnknownHost(reason: unsafe String(cString: gai_strerror(code)))
+            throw UnknownHost(
+                reason: unsafe String(cString: gai_strerror(code)),
+                isTemporary: [EAI_AGAIN, EAI_FAIL, EAI_SYSTEM, EAI_MEMORY].contains(code))
         }
         defer { unsafe freeaddrinfo(list) }
         var addresses: [NetworkAddress] = []
@@ -97,6 +110,18 @@ extension NetworkAddress {
         address.sin_port = UInt16(truncatingIfNeeded: port).bigEndian
         address.sin_addr.s_addr = isLoopback ? UInt32(0x7f00_0001).bigEndian : 0
         bytes = unsafe withUnsafeBytes(of: address) { unsafe Array($0) }
+    }
+}
+
+/// Calls on UDP sockets.
+package enum DatagramSocket {
+    /// Returns a socket that has an address for itself; programs that this process starts do not inherit it.
+    package static func bound(to address: NetworkAddress) throws(SystemError) -> CInt {
+        let descriptor = StreamSocket.prepared(
+            try checked { socket(address.isIPv6 ? AF_INET6 : AF_INET, datagramSocket, 0) })
+        if systemBind(descriptor, address) == 0 { return descriptor }
+        defer { Descriptor.close(descriptor) }
+        throw .last
     }
 }
 
