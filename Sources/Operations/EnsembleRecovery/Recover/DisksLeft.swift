@@ -53,6 +53,11 @@ struct DisksLeft {
     ///
     /// `ensembles`: the identities that it may have; any if there is none.
     mutating func add(copy path: String, of ensembles: [String] = []) throws {
+        try BackupHistories.requireOne(in: path, of: POSIXFileSystem())
+        try add(newestIn: path, of: ensembles)
+    }
+
+    private mutating func add(newestIn path: String, of ensembles: [String]) throws {
         let place = try DataPlace.find(path, in: output.reading(POSIXFileSystem()))
         let folder = place.snapshots.first?.directory ?? path
         let parent = folder.hasSuffix("/version-2") ? String(folder.dropLast(10)) : folder
@@ -64,11 +69,25 @@ struct DisksLeft {
         guard try add(place, epochs, of: nil, named: path) else {
             throw LauncherError(.wrong, "there is no data in \(path)")
         }
-        let copy = remains[remains.count - 1]
+        try requireSameEnsemble(path, comparesIdentities: ensembles.isEmpty)
+    }
+
+    /// Refuses the place that was added last, if an earlier one has the history of another ensemble.
+    func requireSameEnsemble(_ path: String, comparesIdentities: Bool) throws {
+        guard let copy = remains.last, let place = sources.last?.place else { return }
         for (other, source) in zip(remains, sources).dropLast() {
+            if comparesIdentities, let own = place.ensemble, let others = source.place.ensemble,
+                own != others
+            {
+                throw LauncherError(
+                    .wrong,
+                    "\(path) belongs to another ensemble, \(own), and \(source.name) to \(others)")
+            }
             let isOlder = copy.last < other.last
             let (entry, newer) = isOlder ? (copy.entry, source.place) : (other.entry, place)
-            guard let entry, let found = DisksLeft.entry(entry.zxid, in: newer), found != entry
+            // The header has the session and the time. Only some servers log a digest behind it.
+            guard let entry, let found = DisksLeft.entry(entry.zxid, in: newer),
+                found.bytes.prefix(32) != entry.bytes.prefix(32)
             else { continue }
             throw LauncherError(
                 .wrong,
@@ -80,7 +99,7 @@ struct DisksLeft {
     /// Reads a backup that the user has not named, if it is there and belongs to the ensemble.
     mutating func tryToAdd(backup path: String, of ensembles: [String]) {
         var disks = self
-        do { try disks.add(copy: path, of: ensembles) } catch {
+        do { try disks.add(newestIn: path, of: ensembles) } catch {
             let reason = LauncherError(describing: error)
             return output.note("The backup in \(path) is left out: \(reason)")
         }

@@ -3,6 +3,7 @@ import DataHistory
 import Formats
 import Messages
 import Salvage
+import ServerProbes
 package import Storage
 import SystemCalls
 
@@ -27,16 +28,23 @@ package struct ExternalRecovery {
                     + "instead of its directory")
         }
         (self.servers, self.request, self.output) = (servers, request, output)
-        let (isServing, answering) = servers.ask()
+        let answers = servers.ask()
         let disaster = LostMajority(
-            inForce: servers.inForce, remains: servers.disks.remains, isServing: isServing,
-            answering: request.restarted == nil ? answering : [])
+            inForce: servers.inForce, remains: servers.disks.remains, isServing: answers.isServing,
+            answering: request.restarted == nil ? Set(answers.running.keys) : [])
         do throws(LostMajority.Refusal) {
             report = try disaster.report(without: request.lost)
         } catch {
             throw RecoveryRefusal(
-                problems: servers.disks.problems, request: request, isManaged: false
+                problems: servers.disks.problems, request: request, isManaged: false,
+                openPorts: answers.running
             ).error(error)
+        }
+        if let (server, place) = answers.silent.min(by: { $0.key < $1.key }) {
+            throw LauncherError(
+                "server \(server) accepts connections at \(place), but does not say whether it "
+                    + "serves clients. Stop it. Or, if it needs TLS, name a client's settings in "
+                    + ClientSecurity.variable)
         }
         text = DataLossText(report, servers.disks)
         guard request.above == nil, request.restarted == nil else { return }

@@ -83,8 +83,10 @@ struct ManagedRecovery {
             disks.tryToAdd(backup: path, of: known)
         }
         if inForce.isEmpty { inForce = [try found.spec.membership()] }
+        let answering = answering
         var disaster = LostMajority(
-            inForce: inForce, remains: disks.remains, isServing: isServing, answering: answering,
+            inForce: inForce, remains: disks.remains, isServing: isServing,
+            answering: Set(answering.keys),
             unreachable: Set(hidden.map { ServerID(Int64($0.server.id)) }))
         if folder.nextIdentity != nil { disaster.attempt = note?.attempt ?? .unknown }
         do throws(LostMajority.Refusal) {
@@ -106,7 +108,7 @@ struct ManagedRecovery {
         } catch {
             if case .returned = error { throw error }
             throw RecoveryRefusal(
-                problems: disks.problems, request: request, isManaged: true
+                problems: disks.problems, request: request, isManaged: true, openPorts: answering
             ).error(error)
         }
     }
@@ -134,14 +136,15 @@ struct ManagedRecovery {
     /// The servers on hosts that cannot be reached.
     private var hidden: [ServerFolder] { found.servers.filter { $0.host.problem != nil } }
 
-    /// The servers on hosts that cannot be reached by ssh, but whose client ports answer.
-    private var answering: Set<ServerID> {
-        let hidden = hidden
-        let answers = ProbeAddress.ask(
-            "srvr",
-            hidden.map(\.clientPlace))
-        let alive = zip(hidden, answers).filter { !($1 ?? "").isEmpty }
-        return Set(alive.map { ServerID(Int64($0.0.server.id)) })
+    /// The servers on hosts that cannot be reached by ssh, but that accept connections.
+    private var answering: [ServerID: String] {
+        OpenPorts.find(
+            among: hidden.flatMap { files -> [OpenPorts.Port] in
+                let id = ServerID(Int64(files.server.id))
+                let election = ProbeAddress(
+                    host: files.server.host, port: files.server.ports.election)
+                return [(id, files.clientPlace), (id, election)]
+            })
     }
 
     // MARK: Recovering

@@ -13,8 +13,10 @@ struct NamedServers {
     private(set) var inForce: [Membership] = []
     /// The identity of the ensemble (`aviary.ensemble`); nil if it has none.
     private(set) var identity: String?
-    /// The client ports in the zoo.cfg files.
-    private var ports: [Int] = []
+    /// The client ports in the zoo.cfg files, with and without TLS.
+    private var ports: [OpenPorts.Port] = []
+    /// The ways to ask: as the environment says, and with the certificates of each zoo.cfg.
+    private var securities = [ClientSecurity.ofEnvironment]
 
     init(_ paths: [String], _ output: RecoveryOutput) throws {
         disks = DisksLeft(output)
@@ -44,11 +46,26 @@ struct NamedServers {
         }
         if !members.members.isEmpty { inForce.append(members) }
         identity = identity ?? configuration.ensemble
-        if let port = configuration.clientPort { ports.append(Int(port)) }
         try add(
             DataDirectories(
                 data: configuration.dataDirectory, dataLog: configuration.logDirectory),
             in: fileSystem, path)
+        if let id = disks.remains.last?.server { addPorts(of: id, configuration) }
+    }
+
+    private mutating func addPorts(of id: ServerID, _ configuration: ServerConfiguration) {
+        for (address, port) in [
+            (configuration.clientPortAddress, configuration.clientPort),
+            (configuration.secureClientPortAddress, configuration.secureClientPort),
+        ] {
+            guard let port else { continue }
+            let host = address.flatMap { HostName.isWildcard($0) ? nil : $0 } ?? "localhost"
+            ports.append((id, ProbeAddress(host: host, port: Int(port))))
+        }
+        guard configuration.tls.keyStore.location != nil else { return }
+        var closed = configuration
+        closed.plainClients = .refuse
+        securities.append(ClientSecurity(beside: closed, in: POSIXFileSystem()))
     }
 
     private mutating func add(
@@ -70,6 +87,7 @@ struct NamedServers {
         if let problem = disks.problems[id] {
             throw LauncherError(.wrong, "\(path) cannot be used: \(problem)")
         }
+        try disks.requireSameEnsemble(path, comparesIdentities: true)
     }
 
     private static func text(
@@ -92,33 +110,68 @@ struct NamedServers {
         return all.max { $0.version < $1.version }
     }
 
-    /// Asks the members whether any of them serves clients, and which of the others run.
+    /// What the ports of the members show.
+    struct Answers {
+        var isServing = false
+        /// The servers whose disks were not named, and that accept connections, with an address.
+        var running: [ServerID: String] = [:]
+        /// The servers that accept a client's connection but do not answer, with an address.
+        var silent: [ServerID: String] = [:]
+    }
+
+    /// Asks the members whether any of them serves clients, and which of them run.
+    func ask() -> Answers {
+        let members = members?.members ?? []
+        let clientPorts = ports + members.flatMap { self.clientPorts(of: $0, among: members) }
+        var unanswered = clientPorts
+        for security in securities {
+            let places = unanswered.map {
+                ProbeAddress(host: $0.place.host, port: $0.place.port, security: security)
+            }
+            for (port, answer) in zip(unanswered, ProbeAddress.ask("srvr", places)) {
+                let mode = ServerSummary(answer).mode
+                if let mode, mode != "read-only", mode != "standalone" {
+                    return Answers(isServing: true)
+                }
+                // A port for TLS can answer plain text with an alert.
+                guard mode != nil || answer?.hasPrefix("This ZooKeeper instance is not") == true
+                else { continue }
+                unanswered.removeAll { $0.server == port.server }
+            }
+        }
+        // Every server has its election port open, and the members always name it.
+        var all = clientPorts
+        for member in members {
+            all += member.electionEndpoints.filter { !$0.isWildcard }.map {
+                (member.id, ProbeAddress(host: $0.host.description, port: Int($0.port)))
+            }
+        }
+        return Answers(
+            running: OpenPorts.find(among: all.filter { !isNamed($0.server) }),
+            silent: OpenPorts.find(among: unanswered))
+    }
+
+    private func isNamed(_ id: ServerID) -> Bool { disks.remains.contains { $0.server == id } }
+
+    /// Returns where a member listens for clients.
     ///
     /// A zoo.cfg names only the client port of its own server. On other hosts it is usually the
     /// same.
-    func ask() -> (isServing: Bool, answering: Set<ServerID>) {
-        let members = members?.members ?? []
-        var own = ports.map { ProbeAddress(host: "localhost", port: $0) }
-        var others: [(id: ServerID, place: ProbeAddress)] = []
-        for member in members {
-            guard !disks.remains.contains(where: { $0.server == member.id }) else {
-                if member.client != nil { own.append(ProbeAddress(member)) }
-                continue
-            }
-            let isAlone = members.count { $0.quorum.host == member.quorum.host } == 1
-            if member.client != nil {
-                others.append((member.id, ProbeAddress(member)))
-            } else if let port = ports.first, isAlone {
-                let host = member.quorum.host.description
-                others.append((member.id, ProbeAddress(host: host, port: port)))
+    private func clientPorts(of member: Member, among members: [Member]) -> [OpenPorts.Port] {
+        let host = member.quorum.host.description
+        var places = [member.client, member.secureClient].compactMap { $0 }.map { place in
+            // The loopback address of another host would lead to a server of this one.
+            let isHidden = HostName.isLoopback(place.host.description) && !HostName.isLoopback(host)
+            let usesHost = place.isWildcard || isHidden && !isNamed(member.id)
+            return ProbeAddress(
+                host: usesHost ? host : place.host.description, port: Int(place.port))
+        }
+        let isAlone = members.count { $0.quorum.host == member.quorum.host } == 1
+        if places.isEmpty, isAlone, !isNamed(member.id) {
+            places = Set(ports.map(\.place.port)).sorted().map {
+                ProbeAddress(host: host, port: $0)
             }
         }
-        let answers = ProbeAddress.ask("srvr", own + others.map(\.place))
-        let modes = answers.map { ServerSummary($0).mode }
-        let alive = zip(others, answers.dropFirst(own.count)).filter { !($1 ?? "").isEmpty }
-        return (
-            modes.contains { $0 != nil && $0 != "read-only" && $0 != "standalone" },
-            Set(alive.map(\.0.id))
-        )
+        return places.map { (member.id, $0) }
     }
 }

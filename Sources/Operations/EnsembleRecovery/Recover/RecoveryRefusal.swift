@@ -9,6 +9,8 @@ struct RecoveryRefusal {
     let request: RecoveryRequest
     /// Whether the launcher has started the servers.
     let isManaged: Bool
+    /// Where servers without a readable disk accept connections.
+    var openPorts: [ServerID: String] = [:]
 
     func error(_ refusal: LostMajority.Refusal) -> LauncherError {
         switch refusal {
@@ -37,10 +39,12 @@ struct RecoveryRefusal {
         case .unknown(let servers):
             return LauncherError(.misused, "--lost: \(named(servers)) no member of the ensemble")
         case .alive(let servers):
+            let places = servers.compactMap { openPorts[$0] }.joined(separator: " and ")
             return LauncherError(
                 .misused,
-                "--lost: \(named(servers)) not lost: something answers at the client port. Start the "
-                    + "ensemble with the disks that are there")
+                "--lost: \(named(servers)) not lost: something answers at \(places). Start the "
+                    + "ensemble with the disks that are there. If that is a proxy, or a server "
+                    + "without data, stop it first")
         case .readable(let servers):
             return LauncherError(
                 .misused,
