@@ -55,7 +55,9 @@ final class FolderStore: EnsembleStore {
                     + "says \(directories[1]). Write \(directories[0]) in the spec")
         }
         self.record = record.reached(like: desired)
-        interim = InterimPorts(from: record, to: desired) { !MachineProbe.isTaken($0) }
+        interim = InterimPorts(from: record, to: desired) {
+            !PortMarks.has($0) && !MachineProbe.isTaken($0)
+        }
         let servers =
             (record.tls ?? desired.tls) == nil
             ? [] : ServerFolder.all(of: self.record, in: folder.path)

@@ -14,6 +14,8 @@ package struct TestRun {
     private let temporary: TemporaryEnsemble
     private let links: ServerLinks?
     private let spec: EnsembleSpec
+    /// Keeps other tests from the ports of a server that the command has stopped.
+    private let marks = PortMarks()
 
     /// Call this before the program opens any file.
     package static func prepare() {
@@ -76,6 +78,7 @@ package struct TestRun {
             spec.closedByDefault(), in: temporary.home.folder(spec.name), binary: context.program())
         ensemble.detour = links
         _ = try ensemble.folder.exclusivelyBeginning(for: "test") { try ensemble.start() }
+        marks.add(ensemble.spec.servers.flatMap(\.ports.all))
         let (isReady, status) = ensemble.wait(seconds: timeout) {
             $0.isReady
         } while: { status in
@@ -109,15 +112,19 @@ package struct TestRun {
             + ["AVIARY_HOME=\(home)", "\(PassingFiles.variable)="]
             + (faults.map { ["AVIARY_FAULTS=\($0.mark)"] } ?? [])
         let group = try GuardedGroup(endsAll: true, context)
-        guard let chaos else {
-            return group.runBlocking(command, adding: variables, meanwhile: nil)
-        }
+        var nextLook = 0.0
         let code = group.runBlocking(command, adding: variables) {
+            // The command may add servers.
+            if MonotonicClock.seconds() >= nextLook {
+                marks.add((try? ensemble.folder.load())?.servers.flatMap(\.ports.all) ?? [])
+                nextLook = MonotonicClock.seconds() + 0.1
+            }
+            guard chaos != nil else { return }
             ProcessEnding.reap()
             faults?.proceed()
         }
         faults?.mend()
-        if code != 0 { faults?.report(seed: chaos) }
+        if let chaos, code != 0 { faults?.report(seed: chaos) }
         return code
     }
 }

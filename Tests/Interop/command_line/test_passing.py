@@ -42,6 +42,17 @@ def test_a_command_has_servers_of_its_own_and_gives_its_exit_code(begin):
     assert not pathlib.Path(home).exists()
 
 
+@pytest.mark.parametrize("count", ["3", "2"], ids=["from the start", "added"])
+def test_a_killed_server_keeps_its_ports_from_other_tests(begin, count):
+    grow = '"$AVIARY" scale 3 >&2 && '
+    first = begin(grow + '"$AVIARY" kill 3 >&2 && echo killed && read -r line && "$AVIARY" start 3 && "$AVIARY" wait', "-n", count)
+    assert [first.stdout.readline() for _ in range(3)][2] == "killed\n", first.communicate()
+    second = begin("read -r line")
+    assert second.stdout.readline(), second.communicate()
+    errors = [each.communicate("\n", timeout=80)[1] for each in (first, second)]
+    assert (first.returncode, second.returncode) == (0, 0), errors
+
+
 def test_a_command_inherits_what_the_launcher_got(begin):
     read, write = os.pipe()
     os.write(write, b"through the pipe\n")

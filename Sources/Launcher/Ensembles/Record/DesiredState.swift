@@ -29,6 +29,8 @@ package struct DesiredState {
     /// Ports of the existing servers, which a new server must not get.
     private var usedPorts: Set<Int>
     let isPortFree: (Int) -> Bool
+    /// Whether a test keeps a port for one of its servers.
+    private var isPortMarked: (Int) -> Bool = { _ in false }
     /// Whether a server of the record runs.
     var isRunning: (ServerSpec) -> Bool = { _ in true }
 
@@ -42,6 +44,7 @@ package struct DesiredState {
         self.init(
             wanted, replacing: record, formerIDs: folder.formerIDs, former: folder.formerServers
         ) { !MachineProbe.isTaken($0) }
+        isPortMarked = PortMarks.has
         isRunning = { ServerProcess(ServerFolder($0, of: record, in: folder.path)).pid != nil }
         removedFolder = folder.path + "/removed"
     }
@@ -177,7 +180,10 @@ package struct DesiredState {
     private mutating func freePort(among taken: [Int], _ standard: Int) -> Int {
         let first = taken.min() ?? standard
         let candidates = first..<max(first + 1, min(first + 2000, 65536))
-        let port = candidates.first { !usedPorts.contains($0) && isPortFree($0) } ?? standard
+        let free = candidates.first {
+            !usedPorts.contains($0) && !isPortMarked($0) && isPortFree($0)
+        }
+        let port = free ?? standard
         usedPorts.insert(port)
         return port
     }

@@ -72,7 +72,7 @@ extension ManagedEnsemble {
             var free: PortReservation?
             for candidate in stride(from: port + shift, to: 65536, by: 5000)
             where free == nil && candidate > 0 && name != "secureClient" {
-                free = .take(candidate, isLoopback: false, orAny: false)
+                free = .takeUnmarked(candidate, isLoopback: false)
             }
             guard let socket = free ?? .take(port, isLoopback: false, orAny: true) else {
                 continue

@@ -15,21 +15,31 @@ package struct PortReservation {
     /// With `isLoopback`, only this machine can connect.
     ///
     /// A port is also taken if another server answers there at any address of `localhost`, because
-    /// clients would reach that server.
+    /// clients would reach that server. With `orAny`, so is one that a test has marked (`PortMarks`).
     package static func take(_ port: Int, isLoopback: Bool, orAny: Bool) -> PortReservation? {
-        if let taken = bindUnanswered(port, isLoopback) { return taken }
-        guard orAny else { return nil }
+        guard orAny else { return bindUnanswered(port, isLoopback) }
+        if let taken = takeUnmarked(port, isLoopback: isLoopback) { return taken }
         let end = port < 32768 ? 32768 : 65536
         for candidate in stride(from: port + 10, to: min(port + 5000, end), by: 10) {
-            if let free = bindUnanswered(candidate, isLoopback) { return free }
+            if let free = takeUnmarked(candidate, isLoopback: isLoopback) { return free }
         }
         // The system takes a port back that it has chosen itself when the socket stops listening. So
         // bind its number again.
         for _ in 0..<10 {
             guard let chosen = try? bind(0, isLoopback) else { return nil }
             chosen.close()
-            if let free = bindUnanswered(chosen.port, isLoopback) { return free }
+            if let free = takeUnmarked(chosen.port, isLoopback: isLoopback) { return free }
         }
+        return nil
+    }
+
+    /// Binds a port for a new server, unless it is taken or a test has marked it.
+    package static func takeUnmarked(_ port: Int, isLoopback: Bool) -> PortReservation? {
+        // Even a short use of the port could keep the test's server from starting again.
+        guard !PortMarks.has(port), let bound = bindUnanswered(port, isLoopback) else { return nil }
+        // The test may have begun, and killed its server, since the first look.
+        guard PortMarks.has(port) else { return bound }
+        bound.close()
         return nil
     }
 
