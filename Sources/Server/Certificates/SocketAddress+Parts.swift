@@ -36,5 +36,5 @@ extension SocketAddress {
     }
 
     /// The text `address:port`, without a host name.
-    package var text: String { "\(ipAddress ?? "?"):\(port ?? 0)" }
+    package var text: String { "\(host ?? "?"):\(port ?? 0)" }
 }

@@ -12,6 +12,8 @@ package struct WordFetch: Sendable {
     let word: String
     let host: String
     let port: Int
+    /// The addresses of the host; nil if `send` must look them up.
+    private var addresses: [SocketAddress]?
     /// The limit for everything from the name lookup to the end of the answer.
     package var timeout = TimeAmount.seconds(1)
     /// Makes the TLS handler of the connection; nil without TLS.
@@ -21,9 +23,10 @@ package struct WordFetch: Sendable {
         (self.word, self.host, self.port) = (word, host, port)
     }
 
-    /// Creates a question with TLS.
+    /// Creates a question with TLS, and waits for the name lookup, which then does not count as delay.
     init(_ word: String, _ place: ProbeAddress, _ context: NIOSSLContext) {
         self.init(word: word, host: KnownAddresses[place.host] ?? place.host, port: place.port)
+        addresses = ResolvedHost(lookingUp: host).addresses
         // TLS cannot request an address as a server name.
         let name = (try? SocketAddress(ipAddress: place.host, port: 0)) == nil ? place.host : nil
         secure = { _ in try NIOSSLClientHandler(context: context, serverHostname: name) }
@@ -35,7 +38,9 @@ package struct WordFetch: Sendable {
         // The first result counts, and all later ones have no effect.
         let alarm = loop.scheduleTask(in: timeout) { answer.fail(Failure.late) }
         answer.futureResult.whenComplete { _ in alarm.cancel() }
-        ClientBootstrap(group: loop)
+        var bootstrap = ClientBootstrap(group: loop)
+        if let addresses { bootstrap = bootstrap.dialing(addresses, on: loop) }
+        bootstrap
             .connectTimeout(timeout)
             .connect(host: host, port: port)
             .hop(to: loop)

@@ -205,6 +205,7 @@ final class RunningServer {
         let listeners = PeerListeners(
             member: member, listensOnAllAddresses: files.configuration.quorumListenOnAllAddresses,
             observerMasterPort: files.configuration.observerMasterPort, inherited: inherited,
+            names: PeerNames(loop: host.loop, gate: host.gate, serverLog: serverLog),
             loop: host.loop)
         let links = PeerTransport(
             host: host, listeners: listeners,

@@ -1,7 +1,8 @@
 import AviaryRecords
-import Dispatch
+import Certificates
 import NIOCore
 import NIOPosix
+import ServerProbes
 import SystemCalls
 
 /// Reaches a member whose address has changed while DNS still gives the old one.
@@ -17,6 +18,8 @@ final class PeerAddresses {
         let bootstrap: ClientBootstrap
         let result: EventLoopPromise<any Channel>
         var attempt = 0
+        /// The name or address that is being dialed; nil during its lookup.
+        var target: String?
     }
 
     /// How long the address of a name may be silent before the caller's address replaces it.
@@ -26,16 +29,33 @@ final class PeerAddresses {
 
     private let loop: any EventLoop
     private let serverLog: ServerLog
-    private let resolver = DispatchQueue(label: "peer addresses")
+    private let names: PeerNames
     private var moved: [String: (address: String, until: NIODeadline)] = [:]
     /// The hosts whose call is being checked, with the caller's address.
     private var checked: [String: String] = [:]
     private var dials: [Int: Dial] = [:]
     private var dialCount = 0
 
-    init(loop: any EventLoop, serverLog: ServerLog) {
+    init(loop: any EventLoop, names: PeerNames, serverLog: ServerLog) {
         self.loop = loop
+        self.names = names
         self.serverLog = serverLog
+        names.onChange = { [weak self] name, addresses in
+            for (number, dial) in self?.dials ?? [:] where dial.target == name {
+                self?.attempt(number, to: name, at: addresses)
+            }
+        }
+    }
+
+    /// Looks up the members while DNS works: a new one may lead before this server has dialed it.
+    func prepare(for membership: Membership) {
+        for place in membership.members.flatMap(\.quorumEndpoints) {
+            resolve(place.host.description) { _ in }
+        }
+    }
+
+    private func resolve(_ host: String, _ body: @escaping ([SocketAddress]) -> Void) {
+        names.resolve(KnownAddresses[host] ?? host, body)
     }
 
     /// Connects to a server; if its address changes meanwhile, to the new one.
@@ -52,8 +72,19 @@ final class PeerAddresses {
         guard let dial = dials[number] else { return }
         let host = dial.endpoint.host.description
         if let entry = moved[host], entry.until < .now() { moved[host] = nil }
-        let address = moved[host]?.address ?? KnownAddresses[host] ?? host
-        dial.bootstrap.connect(host: address, port: Int(dial.endpoint.port))
+        let target = moved[host]?.address ?? KnownAddresses[host] ?? host
+        dials[number]?.target = nil
+        names.resolve(target) { [self] addresses in
+            if dials[number]?.attempt == dial.attempt { attempt(number, to: target, at: addresses) }
+        }
+    }
+
+    private func attempt(_ number: Int, to target: String, at addresses: [SocketAddress]) {
+        dials[number]?.attempt += 1
+        dials[number]?.target = target
+        guard let dial = dials[number] else { return }
+        dial.bootstrap.dialing(addresses, on: loop)
+            .connect(host: target, port: Int(dial.endpoint.port))
             .hop(to: loop).assumeIsolated()
             .whenComplete { [self] result in
                 guard dials[number]?.attempt == dial.attempt else {
@@ -78,20 +109,18 @@ final class PeerAddresses {
             !source.hasPrefix("127."), source != "::1", checked[host] != source
         else { return }
         checked[host] = source
-        let isNamed = loop.makePromise(of: Bool.self)
-        resolver.async {
-            let caller = NetworkAddress.resolve(source, 1).first?.host
-            isNamed.succeed(NetworkAddress.resolve(host, 1).contains { $0.host == caller })
-        }
-        isNamed.futureResult.assumeIsolated().whenSuccess { [self] isNamed in
+        resolve(host) { [self] addresses in
             guard checked[host] == source else { return }
-            guard isNamed else { return probe(member, calledFrom: source) }
+            guard addresses.contains(where: { $0.host == source }) else {
+                return probe(member, at: addresses, calledFrom: source)
+            }
             checked[host] = nil
             if moved[host] != nil { use(nil, for: host) }
         }
     }
 
-    private func probe(_ member: Endpoint, calledFrom source: String) {
+    private func probe(_ member: Endpoint, at addresses: [SocketAddress], calledFrom source: String)
+    {
         let host = member.host.description
         let replace = { [self] in
             guard checked[host] == source, moved[host]?.address != source else { return }
@@ -99,8 +128,8 @@ final class PeerAddresses {
             use(source, for: host)
         }
         let late = loop.assumeIsolated().scheduleTask(in: PeerAddresses.probeTimeout, replace)
-        ClientBootstrap(group: loop)
-            .connect(host: KnownAddresses[host] ?? host, port: Int(member.port))
+        ClientBootstrap(group: loop).dialing(addresses, on: loop)
+            .connect(host: host, port: Int(member.port))
             .hop(to: loop).assumeIsolated()
             .whenComplete { [self] result in
                 late.cancel()

@@ -7,6 +7,7 @@ import NIOPosix
 /// A name that does not resolve yet must not stop the server. It then listens on all addresses, and
 /// logs that once.
 final class PeerListeners {
+    let names: PeerNames
     private var member: Member
     private let listensOnAllAddresses: Bool
     private let observerMasterPort: UInt16?
@@ -20,8 +21,9 @@ final class PeerListeners {
 
     init(
         member: Member, listensOnAllAddresses: Bool, observerMasterPort: UInt16?,
-        inherited: InheritedSockets, loop: any EventLoop
+        inherited: InheritedSockets, names: PeerNames, loop: any EventLoop
     ) {
+        self.names = names
         self.member = member
         self.observerMasterPort = observerMasterPort
         self.listensOnAllAddresses = listensOnAllAddresses
@@ -98,16 +100,27 @@ final class PeerListeners {
         return promise.futureResult
     }
 
+    /// Listens on IPv6 and IPv4, or only on IPv4 if the machine has no IPv6.
+    private func bindEverywhere(
+        _ port: UInt16, _ bootstrap: ServerBootstrap
+    ) -> EventLoopFuture<any Channel> {
+        let kept = NIOLoopBound(bootstrap, eventLoop: loop)
+        return bootstrap.bind(host: "::", port: Int(port)).hop(to: loop).flatMapError { _ in
+            kept.value.bind(host: "0.0.0.0", port: Int(port))
+        }
+    }
+
     /// Resolves a name; the result is nil if it has no address.
     ///
     /// The event loop is not blocked.
     private func resolve(_ host: String, _ port: UInt16) -> EventLoopFuture<SocketAddress?> {
-        if let address = try? SocketAddress(ipAddress: host, port: Int(port)) {
-            return loop.makeSucceededFuture(address)
+        let promise = loop.makePromise(of: SocketAddress?.self)
+        names.resolve(host) { addresses in
+            var address = addresses.first
+            address?.port = Int(port)
+            promise.succeed(address)
         }
-        return NIOThreadPool.singleton.runIfActive(eventLoop: loop) {
-            try? SocketAddress.makeAddressResolvingHost(host, port: Int(port))
-        }
+        return promise.futureResult
     }
 
     private func attempt(
@@ -120,6 +133,7 @@ final class PeerListeners {
         let isOnlyPlace = member.further.isEmpty
         resolve(own, endpoint.port).flatMap { address in
             let (this, bootstrap) = listeners.value
+            if own == "0.0.0.0" { return this.bindEverywhere(endpoint.port, bootstrap) }
             if let address { return bootstrap.bind(to: address) }
             // Other addresses of this server may already use the port, so it cannot listen on all
             // addresses.
@@ -129,7 +143,7 @@ final class PeerListeners {
                     .warning,
                     "\(own) does not resolve: listening on every address at port \(endpoint.port)")
             }
-            return bootstrap.bind(host: "0.0.0.0", port: Int(endpoint.port))
+            return this.bindEverywhere(endpoint.port, bootstrap)
         }.hop(to: loop).whenComplete { result in
             switch result {
             case .success(let channel): promise.succeed(channel)

@@ -18,7 +18,7 @@ enum PeerPort {
 ///
 /// It carries raw bytes for each link, in both directions.
 ///
-/// The class is confined to the event loop. NIO resolves names at every dial, on another thread.
+/// The class is confined to the event loop.
 final class PeerTransport {
     private static let closingLimit = TimeAmount.seconds(5)
 
@@ -59,7 +59,8 @@ final class PeerTransport {
         self.security = security
         self.logins = logins
         self.host = host
-        self.addresses = PeerAddresses(loop: host.loop, serverLog: host.serverLog)
+        self.addresses = PeerAddresses(
+            loop: host.loop, names: listeners.names, serverLog: host.serverLog)
         self.listeners = listeners
         self.connectTimeout = connectTimeout
     }
@@ -68,6 +69,7 @@ final class PeerTransport {
     func changed(to membership: Membership) {
         members = membership
         hosts.changed(to: membership)
+        addresses.prepare(for: membership)
     }
 
     /// Opens the election port.

@@ -19,7 +19,7 @@ final class ReplicaHost {
     private var threads: [IOThread] = []
     private var lastThread = 0
     private var inbox: ClientInbox?
-    private let gate = LoopGate()
+    let gate = LoopGate()
     private var repeatedLines = RepeatedLines()
     private var deadline: (time: Int64, task: Scheduled<Void>)?
     private var isPerforming = false

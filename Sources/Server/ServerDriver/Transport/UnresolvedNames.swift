@@ -28,9 +28,7 @@ struct UnresolvedNames {
 
     /// Whether a dial has failed because the name had no address.
     static func isCause(of error: any Error) -> Bool {
-        guard let error = error as? NIOConnectionError else { return false }
-        return error.connectionErrors.isEmpty
-            && (error.dnsAError != nil || error.dnsAAAAError != nil)
+        (error as? NIOConnectionError)?.connectionErrors.isEmpty == true
     }
 
     /// Whether a failed dial had an address to try.
