@@ -41,10 +41,12 @@ extension QuorumPeer {
                         leader?.voterLooks(
                             wantsBetter: election.isOutvoted(by: notification, context), &context)
                     }
+                    noteWhereabouts(Vote(notification), of: server)
                     election.received(
                         notification, isFirst: isFirst, knowing: membership?.version ?? 0,
                         from: server, context)
                 case .suspected(let suspicion, let server):
+                    if suspicion.leader == learner?.leader { noteWhereabouts(.none, of: server) }
                     learner?.received(suspicion, from: server, &context)
                 case .unreachable(let server):
                     election.cannotReach(server, context)

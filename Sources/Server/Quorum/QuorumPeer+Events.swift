@@ -17,7 +17,7 @@ extension QuorumPeer {
             let reign = min(
                 leader?.nextDeadline ?? .max, learner?.nextDeadline ?? .max,
                 learner?.silenceDeadline(context) ?? .max)
-            let earliest = min(electionDeadline ?? .max, reign)
+            let earliest = min(electionDeadline ?? .max, joinWatch.deadline ?? .max, reign)
             return earliest == .max ? nil : earliest
         }
     }

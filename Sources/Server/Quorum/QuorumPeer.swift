@@ -32,6 +32,7 @@ package struct QuorumPeer {
     var learner: Learner?
     var activity = Activity.idle
     var rollCall = RollCall()
+    var joinWatch = JoinWatch()
     /// What the end of the last role has told about the next leader.
     private var parting: (succession: Succession?, lost: ServerID?) = (nil, nil)
     /// The configuration in the last notification, as bytes and decoded; `membership` is nil if
@@ -93,6 +94,7 @@ package struct QuorumPeer {
 
     /// Reacts to the results of an event, such as the end of a role or the decision of an election.
     mutating func settle() {
+        watchJoin()
         learner?.dialIfDue(&context)
         if leader?.hasEnded ?? false || learner?.hasEnded ?? false { leave() }
         if activity == .flushing, isLogDurable || Mutant.looksBeforeFlush.isOn { lookAgain() }
@@ -117,6 +119,7 @@ package struct QuorumPeer {
         learner?.shutDown(&context)
         leader = nil
         learner = nil
+        joinWatch.reset()
         context.change(to: .looking)
         if memoryIsAhead, !Mutant.abortedSnapshotKept.isOn {
             activity = .reloading
@@ -143,6 +146,7 @@ package struct QuorumPeer {
     /// Follows the leader that the configuration change names, without an election.
     private mutating func succeed(_ succession: Succession) {
         election.follow(succession, context)
+        mesh.forgetVotes()
         serve(under: succession.leader)
     }
 
@@ -173,6 +177,7 @@ package struct QuorumPeer {
     private mutating func serve(under chosen: ServerID) {
         activity = .serving
         rollCall = RollCall()
+        joinWatch.isActive = true
         if chosen == settings.myID {
             leader = Leader(&context)
         } else {

@@ -73,7 +73,7 @@ package struct QuorumSettings: Equatable, Sendable {
     /// The time, in milliseconds, after which a leader without a settled epoch gives up as soon as
     /// a voter starts a new election.
     ///
-    /// With nil only `initLimit` ends the wait.
+    /// With nil only `JoinWatch` and `initLimit` end the wait.
     package var epochPatience: Int64?
     /// Milliseconds until a vote is sent again: the first delay and the longest.
     package var resendDelay: ClosedRange<Int64> = 100...1600

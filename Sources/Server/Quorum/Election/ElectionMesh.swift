@@ -26,7 +26,7 @@ struct ElectionMesh {
     /// The most servers outside of the configuration that are remembered.
     static let outsiderCountMax = 32
 
-    private struct Peer {
+    struct Peer {
         /// The addresses in its greeting; used only if no configuration lists the server.
         var ownEndpoints: [Endpoint] = []
         /// The link to the server, once both ends know each other's id.
@@ -64,7 +64,7 @@ struct ElectionMesh {
     }
 
     private let me: ServerID
-    private var peers: [ServerID: Peer] = [:]
+    var peers: [ServerID: Peer] = [:]
     private var servers: [LinkID: ServerID] = [:]
     private var streams: [LinkID: FrameStream] = [:]
     /// Accepted links without a greeting, oldest first.
@@ -107,14 +107,6 @@ struct ElectionMesh {
             return dial(server, &context)
         }
         context.effects.add(.electionSend(link, FrameStream.frame { suspicion.write(to: &$0) }))
-    }
-
-    /// Allows new dials to all servers at once, because an election begins.
-    mutating func beginElection() {
-        for server in peers.keys.sorted() {
-            peers[server]?.nextDial = 0
-            peers[server]?.redialDelay = ElectionMesh.redialDelay.lowerBound
-        }
     }
 
     private mutating func dial(_ server: ServerID, _ context: inout PeerContext) {
