@@ -38,7 +38,9 @@ struct JoinWatch {
 
     fileprivate func patience(isCertain: Bool, _ context: PeerContext) -> Int64 {
         let (tick, doublings) = (context.settings.tickTime, min(failures, 16))
-        return isCertain ? min(tick, JoinWatch.grace << doublings) : tick << doublings
+        if isCertain { return min(tick, JoinWatch.grace << doublings) }
+        // A follower can end the same election `finalWait` later than its leader.
+        return max(tick, 3 * Election.finalWait) << doublings
     }
 }
 
