@@ -2,11 +2,13 @@ import AviaryClient
 import AviaryRecords
 import Configuration
 package import ContainerImage
+import EnsembleRecovery
 import Ensembles
 import Messages
 import Runtimes
 import ServerDriver
 import ServerProbes
+import Storage
 import Synchronization
 import SystemCalls
 
@@ -31,6 +33,8 @@ package final class PodProgram {
     private let arguments: [String]
     private let clientPort: Int
     private let certificates: PodCertificates?
+    /// The last transaction of a copied volume; finding it reads the whole log.
+    private var lastOfCopy: Zxid?
     private var pod: Pod { context.pod }
 
     /// Creates the program; `arguments` are those of `aviary entrypoint`.
@@ -117,7 +121,9 @@ package final class PodProgram {
         let begun = context.thread.now
         while !isEnding() {
             let isPatient = context.thread.now - begun < PodProgram.patience
-            let (volume, cluster) = (try context.volume.facts(), context.watch.state)
+            var volume = try context.volume.facts()
+            volume.lastOfCopy = lastOfCopy
+            let cluster = context.watch.state
             let mounted = try pod.mountedCredential()
             var pause = 50
             do throws(LauncherError) {
@@ -157,8 +163,15 @@ package final class PodProgram {
             if !isQuiet { context.events.state(.warning, "Waiting", "\(pod.name) \(reason)") }
         case .reportEmpty:
             try await context.api.updateRecord(of: pod) { record in
-                if record.members == nil { record.reports[pod.id] = .empty(token: volume.token) }
+                guard record.members == nil || pod.original(in: record.members) != nil else {
+                    return
+                }
+                record.reports[pod.id] = .empty(token: volume.token)
             }
+        case .reportCopy:
+            let last = lastOfCopy ?? context.volume.directories.lastRecoverable(of: pod.id)
+            lastOfCopy = last
+            try await context.api.updateRecord(of: pod) { $0.reports[pod.id] = .copy(last: last) }
         case .found(let members, let founders):
             let identity =
                 ProcessEnvironment[PodProgram.identityName] ?? "\(pod.set).\(randomWord())"

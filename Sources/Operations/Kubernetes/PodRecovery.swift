@@ -20,18 +20,23 @@ package struct PodRecovery {
     package init(_ pod: Pod, _ request: RecoveryRequest, _ output: RecoveryOutput) async throws {
         (self.pod, api) = (pod, try KubernetesAPI())
         let record = ClusterRecord(try await api.get(.configMaps, pod.recordName))
-        guard let (plan, configuration) = Container.running, let members = record.members else {
+        let copied = try pod.copyToRecover(record, api)
+        guard let (plan, configuration) = Container.running, let members = copied ?? record.members
+        else {
             throw LauncherError("the ConfigMap \(pod.recordName) names no ensemble yet")
         }
         volume = PodVolume(plan)
         // Without their TLS, servers that still serve would seem lost.
         ClientSecurity.ofEnvironment = plan.access.security()
-        if let best = record.longestHistory, record.reports[best] != record.reports[pod.id] {
+        if copied == nil, let best = record.longestHistory,
+            record.reports[best] != record.reports[pod.id]
+        {
             throw LauncherError(
                 "\(pod.name(of: best)) has more data. Recover there, also with a backup: kubectl exec \(pod.name(of: best)) -- "
                     ++ "\(run: .recover, request.copies.isEmpty ? "--plan" : "--plan --also DIR")")
         }
         var request = request
+        request.isCopy = copied != nil
         let hasData = try volume.facts().hasData
         (request.data, request.restarted) = (hasData ? [configuration] : [], members)
         // Otherwise the user must name the lost servers: their pods may only be late.

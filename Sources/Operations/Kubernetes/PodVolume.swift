@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import ContainerImage
 import Storage
 import SystemCalls
@@ -8,7 +9,7 @@ struct PodVolume {
     private static let recoveredPrefix = "recovered-"
     private static let membersPrefix = "zoo.cfg.dynamic"
 
-    private let directories: DataDirectories
+    let directories: DataDirectories
     private let fileSystem = POSIXFileSystem()
 
     init(_ plan: ContainerPlan) {
@@ -41,6 +42,7 @@ struct PodVolume {
         facts.recovered = top.filter { $0.hasPrefix(PodVolume.recoveredPrefix) }
             .map { String($0.dropFirst(PodVolume.recoveredPrefix.count)) }
         if facts.hasData {
+            facts.members = try members()
             // One of two volumes can be lost.
             for folder in folders {
                 facts.identity =
@@ -50,6 +52,20 @@ struct PodVolume {
             facts.token = try token()
         }
         return facts
+    }
+
+    /// Returns the members with which the entrypoint would start the server.
+    func members() throws(StorageError) -> Membership? {
+        let lists = try names(in: directories.data).filter { $0.hasPrefix(PodVolume.membersPrefix) }
+            .map { (DynamicFile.version(ofFile: $0), "\(directories.data)/\($0)") }
+        for (version, path) in lists.sorted(by: { $0.0 > $1.0 }) where version > 0 {
+            let bytes = try AtomicFile.read(path, in: fileSystem, sizeMax: 1 << 20) ?? []
+            let text = String(decoding: bytes, as: UTF8.self)
+            if !text.isEmpty, let members = try? DynamicFile.parse(text, file: path) {
+                return members
+            }
+        }
+        return nil
     }
 
     private func token() throws(StorageError) -> String {

@@ -129,6 +129,16 @@ package struct LostMajority: Equatable, Sendable {
             partlyThrough: best.partlyThrough)
     }
 
+    /// Returns the report for a copy, which lacks all that the original has written since.
+    package func reportOfCopy() throws(Refusal) -> DataLossReport {
+        guard let source else { throw .nothingLeft }
+        let best = remains[source]
+        return DataLossReport(
+            source: source, last: best.last, time: best.time, isComplete: false,
+            laterLeader: laterLeader(than: best), laterMembers: nil,
+            partlyThrough: best.partlyThrough)
+    }
+
     /// The servers whose whole history can be read.
     ///
     /// One that has the history of an interrupted recovery has lost that of the former members.

@@ -167,6 +167,48 @@ def test_empty_pod_founds_nothing_while_the_others_are_away(three: Namespace) ->
     assert three.ask(0, "/precious")["/precious"] == "kept"
 
 
+@pytest.mark.parametrize(("count", "whole"), [(3, False), (1, True)], ids=["volumes", "with-configmap-and-tls"])
+def test_copy_in_another_namespace_becomes_a_separate_ensemble(cluster: Namespace, count: int, whole: bool) -> None:
+    values = {"replicaCount": count, "tls": {"auto": whole}}
+    cluster.helm(values)
+    cluster.wait_ready(count)
+    cluster.aviary(0, "cli", "create", "/precious", "kept")
+    staging = Namespace()
+    try:
+        for ordinal in range(count):
+            claim = cluster.get("pvc", f"data-{cluster.pod(ordinal)}")
+            volume = cluster.get("pv", claim["spec"]["volumeName"])
+            name, path = f"{staging.namespace}-{ordinal}", volume["spec"]["local"]["path"]
+            cluster.run("cp", "-a", path, f"{path}-copy")
+            volume["spec"].update(claimRef=None, local={"path": f"{path}-copy"})
+            claim["spec"]["volumeName"] = name
+            staging.apply(json.dumps({**volume, "metadata": {"name": name}}))
+            staging.apply(json.dumps({**claim, "metadata": {"name": claim["metadata"]["name"]}}))
+        if whole:
+            record = cluster.get("configmap", f"{cluster.name}-ensemble")
+            record["metadata"] = {key: record["metadata"][key] for key in ("name", "labels", "annotations")}
+            record["metadata"]["annotations"]["meta.helm.sh/release-namespace"] = staging.namespace
+            staging.apply(json.dumps(record))
+        staging.helm(values)
+        advice = eventually(lambda: [each for each in staging.events() if "with the copy: " in each], 120, "the advice", 0.5)[0]
+        assert f".{cluster.namespace}.svc" in advice
+        for command in ("status", "doctor"):
+            assert "has a copy of the volume" in staging.aviary(0, command, check=False)
+        cluster.kubectl("rollout", "restart", f"statefulset/{cluster.name}")
+        cluster.wait_ready(count)
+        cluster.aviary(0, "cli", "create", "/original")
+        assert not any("myid:" in staging.kubectl("logs", staging.pod(each)) for each in range(count))
+        say(advice + "\n" + staging.run("sh", "-c", advice.split("with the copy: ")[1]))
+        staging.wait_ready(count)
+        staging.aviary(0, "cli", "create", "/copy")
+        assert cluster.namespace not in staging.aviary(0, "cli", "config")
+        assert "[copy, precious, zookeeper]" in staging.aviary(0, "cli", "ls", "/")
+        assert "[original, precious, zookeeper]" in cluster.aviary(0, "cli", "ls", "/")
+    finally:
+        print(staging.report())
+        staging.close()
+
+
 def test_recovery_from_one_volume_and_from_the_backup(cluster: Namespace) -> None:
     """The commands are those of the manual."""
     cluster.helm({"replicaCount": 3, "backup": {"enabled": True}})

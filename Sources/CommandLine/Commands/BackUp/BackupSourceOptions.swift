@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import Kubernetes
 
 /// The options that name the ensemble of a backup.
 struct BackupSourceOptions: ParsableArguments {
@@ -37,6 +38,7 @@ struct BackupSourceOptions: ParsableArguments {
         guard count <= 1 else {
             throw ValidationError("name one ensemble: --ensemble, --server, --spec or --config")
         }
+        if count == 0 { try Pod.current?.requireOwnMembers() }
     }
 
     var source: BackupSource {

@@ -57,6 +57,7 @@ struct OwnServer {
     ///
     /// From then on, the command connects with the TLS and the login that these members require.
     func spec() throws -> EnsembleSpec {
+        try Pod.current?.requireOwnMembers()
         let name = Pod.current?.set ?? "zookeeper"
         let secure = access.membersAtTLSPorts
         ClientSecurity.ofEnvironment = access.security(withTLS: secure != nil) { authentication }

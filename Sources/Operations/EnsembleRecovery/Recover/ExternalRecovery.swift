@@ -28,12 +28,14 @@ package struct ExternalRecovery {
                     + "instead of its directory")
         }
         (self.servers, self.request, self.output) = (servers, request, output)
-        let answers = servers.ask()
+        let answers = request.isCopy ? (false, []) : servers.ask()
         let disaster = LostMajority(
             inForce: servers.inForce, remains: servers.disks.remains, isServing: answers.isServing,
             answering: request.restarted == nil ? Set(answers.running.keys) : [])
         do throws(LostMajority.Refusal) {
-            report = try disaster.report(without: request.lost)
+            report =
+                try request.isCopy
+                ? disaster.reportOfCopy() : disaster.report(without: request.lost)
         } catch {
             throw RecoveryRefusal(
                 problems: servers.disks.problems, request: request, isManaged: false,

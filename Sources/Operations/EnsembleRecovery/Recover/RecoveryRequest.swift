@@ -18,6 +18,8 @@ package struct RecoveryRequest {
     package var above: (text: String, epoch: Epoch)?
     /// The members, if the lost servers run again with empty disks, as pods do.
     package var restarted: Membership?
+    /// Whether the data is a copy: its members are the original's servers, which nothing may call.
+    package var isCopy = false
     let home: EnsembleHome
 
     package init(in home: EnsembleHome) { self.home = home }

@@ -10,6 +10,8 @@ struct ClusterRecord: Equatable, Sendable {
         /// It has no data; the token tells this volume from a later one of the same pod.
         case empty(token: String)
         case data(last: Zxid)
+        /// It has the data of a pod of another StatefulSet.
+        case copy(last: Zxid)
     }
 
     /// The members, without a version; a removed one stays here until its pod may end.
@@ -54,7 +56,8 @@ extension ClusterRecord {
             if words[0] == "empty" {
                 reports[ServerID(id)] = .empty(token: String(words[1]))
             } else if let last = Int64(words[1].dropFirst(2), radix: 16) {
-                reports[ServerID(id)] = .data(last: Zxid(last))
+                reports[ServerID(id)] =
+                    words[0] == "copy" ? .copy(last: Zxid(last)) : .data(last: Zxid(last))
             }
         }
     }
@@ -71,6 +74,7 @@ extension ClusterRecord {
             data[ClusterRecord.reportPrefix + id.description] =
                 switch report {
                 case .empty(let token): "empty \(token)"
+                case .copy(let last): "copy 0x\(String(last.rawValue, radix: 16))"
                 case .data(let last): "data 0x\(String(max(0, last.rawValue), radix: 16))"
                 }
         }

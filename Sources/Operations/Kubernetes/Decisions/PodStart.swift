@@ -14,6 +14,10 @@ struct VolumeFacts: Equatable, Sendable {
     var token = ""
     /// The identities of the histories that `aviary recover` has written beside the data.
     var recovered: [String] = []
+    /// The newest list of members.
+    var members: Membership?
+    /// The last transaction, once the pod has found that the volume is a copy.
+    var lastOfCopy: Zxid?
 }
 
 /// What the pods of an earlier chart or release run, while a roll replaces them.
@@ -33,6 +37,8 @@ enum PodStart: Equatable {
     case switchHistory
     /// Say in the record that the volume is empty.
     case reportEmpty
+    /// Say in the record that the volume is a copy, and how far it reaches.
+    case reportCopy
     /// Record the founding of an ensemble with these members, by these volumes.
     case found(Membership, founders: [String])
     /// Record an ensemble that exists already.
@@ -46,6 +52,7 @@ enum PodStart: Equatable {
         _ pod: Pod, _ volume: VolumeFacts, _ cluster: ClusterState, former: FormerEnsemble?,
         isPatient: Bool
     ) -> PodStart {
+        if let step = decide(copy: pod, volume, cluster) { return step }
         if let record = cluster.record, record.members != nil { return join(record, pod, volume) }
         if volume.hasData, volume.hasMembers, cluster.record != nil || !isPatient {
             return .serve(members: nil, identity: volume.identity, isFounder: false)
