@@ -180,7 +180,7 @@ def linux_stages(part: str) -> list[Stage]:
         hunt = ("nice", "Tests/mutants.py", "--verdict", simulate, "400")
         found.append(Stage("mutants", lambda: [plain(*hunt, *mutants(simulate)[turn - 1::count])], ("simulator",)))
         # The unit tests simulate the recipes.
-        kinds = ("--peers", "--ensemble", "--planned", "--locks", "--files", "--repairs")
+        kinds = ("--peers", "--copies", "--ensemble", "--planned", "--locks", "--files", "--repairs")
         found.append(Stage("seeds", lambda: [plain("nice", simulate, *kinds, "--first", str(first), "--seeds", str(seeds))], ("mutants",)))
     return found
 

@@ -29,6 +29,12 @@ package enum Mutant: String, CaseIterable, Sendable {
     case halfIsQuorum
     /// All servers count for a quorum, also those that have no vote.
     case strangersCount
+    /// A server believes every caller that names the id of a member.
+    case cloneJoins
+    /// A server believes such a caller while nothing answers at the member's address.
+    case cloneReplacesAbsent
+    /// Servers with the data of different foundings elect and follow each other.
+    case leftoverJoins
     /// A leader announces the epoch from before its election, its followers the current one.
     case formerEpochTold
 

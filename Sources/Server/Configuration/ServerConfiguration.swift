@@ -51,6 +51,10 @@ package struct ServerConfiguration: Equatable, Sendable {
     /// The name that distinguishes this ensemble from others (`aviary.ensemble`); nil if it has
     /// none.
     package var ensemble: String?
+    /// Whether an ensemble without a name gets a number when it is founded (`aviary.foundingId`).
+    package var keepsFounding = false
+    /// Whether a caller must be the process at its member's address (`aviary.verifyPeers`).
+    package var verifiesPeers = true
     /// The path of the file with the members (`dynamicConfigFile`); nil if zoo.cfg lists them
     /// itself.
     package var dynamicConfigFile: String?

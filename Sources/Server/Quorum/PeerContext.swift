@@ -43,6 +43,10 @@ struct PeerContext {
     /// What the last leader has said with UPTODATE: see `QuorumSettings.resolvesExtendedWrites`.
     var leaderResolvesExtendedWrites = false
 
+    /// The founding on disk; see PeerContext+Founding.swift.
+    var founding: Founding?
+    /// Whether this server, as the first leader, may give the founding a number.
+    var mayNumberFounding = true
     /// Servers of other ensembles, or from before a recovery, that were already reported in the log.
     private var strangers: Set<ServerID> = []
     /// Voters that have voted for their data from before a recovery, on their present link.
@@ -57,6 +61,7 @@ struct PeerContext {
         lastSeen: Membership?, isReadable: @escaping ProposalCheck
     ) {
         self.settings = settings
+        self.founding = settings.founding
         self.isReadable = isReadable
         self.history = history
         self.committed = membership
@@ -99,7 +104,9 @@ struct PeerContext {
     ///
     /// Warns once per server.
     mutating func isForeign(_ ensemble: ByteString?, _ server: ServerID) -> Bool {
-        guard let ensemble, let own = settings.ensemble, ensemble != own else { return false }
+        let founding = ensemble.flatMap { Founding($0.bytes) }
+        guard let own = settings.ensemble else { return isOfOtherFounding(founding, server) }
+        guard let ensemble, founding == nil, ensemble != own else { return false }
         if isNewStranger(server) {
             warn(
                 "Server \(server) belongs to the ensemble \(ensemble), and this server to \(own):"

@@ -29,6 +29,8 @@ package enum QuorumEffect: Equatable, Sendable {
     case persistCurrentEpoch(Epoch)
     /// Writes the epoch with which the ensemble was recovered; durable when the effect completes.
     case persistFirstEpoch(Epoch)
+    /// Writes the founding of the history; durable when the effect completes.
+    case persistFounding(Founding)
     /// Appends proposals to the log in this order, without waiting for the disk. `logged(through:)`
     /// reports when they are durable.
     case append([Proposal])

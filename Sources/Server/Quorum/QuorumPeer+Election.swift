@@ -18,6 +18,7 @@ extension QuorumPeer {
     /// Passes events from the mesh to the election, and the election's notifications to the mesh,
     /// until there are no more.
     mutating func exchange() {
+        mesh.takeAdmitted(&context)
         // Each answer is a vote, and this server may only vote with what it has on disk.
         if activity == .flushing, !Mutant.looksBeforeFlush.isOn { return }
         while true {
@@ -31,10 +32,10 @@ extension QuorumPeer {
                 case .received(let notification, let server, let isFirst)
                 where context.isForeign(notification.ensemble, server)
                     || context.isFormer(notification, from: server, isFirstOnLink: isFirst):
-                    break
+                    ignore(notification, from: server)
                 case .received(let notification, let server, let isFirst):
                     let membership = configuration(of: notification, from: server)
-                    adopt(membership)
+                    if !context.isHearsay(notification) { adopt(membership) }
                     if notification.state == .leading { heardLeader(server, notification) }
                     if activity == .electing { context.hear(notification.configuration ?? []) }
                     if notification.state == .looking, context.committed.isVoter(server) {
@@ -125,6 +126,7 @@ extension QuorumPeer {
         election.hitDeadline(context)
         callAbsentVoters()
         exchange()
+        mesh.callers.hitDeadline(&context)
         mesh.hitDeadline(isLooking: election.state == .looking, &context)
         exchange()
     }
@@ -147,13 +149,14 @@ extension QuorumPeer {
     /// Handles a successful dial to an election port.
     package mutating func electionDialed(_ link: LinkID, now: Int64) {
         context.now = now
-        mesh.dialed(link, &context)
+        if !mesh.callers.dialed(link, &context) { mesh.dialed(link, &context) }
         settle()
     }
 
     /// Handles a failed dial to an election port.
     package mutating func electionDialFailed(_ link: LinkID, now: Int64) {
         context.now = now
+        mesh.callers.ended(link, &context)
         mesh.dialFailed(link, &context)
         exchange()
         settle()
@@ -164,6 +167,7 @@ extension QuorumPeer {
     /// They may end anywhere within a message.
     package mutating func electionReceived(_ link: LinkID, _ bytes: RawSpan, now: Int64) {
         context.now = now
+        mesh.callers.received(link, bytes, &context)
         mesh.received(link, bytes, &context)
         exchange()
         settle()
@@ -173,6 +177,8 @@ extension QuorumPeer {
     package mutating func electionClosed(_ link: LinkID, now: Int64) {
         context.now = now
         mesh.closed(link, &context)
+        mesh.callers.ended(link, &context)
+        if !mesh.callers.admitted.isEmpty { exchange() }
         settle()
     }
 }

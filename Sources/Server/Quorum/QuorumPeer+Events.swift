@@ -17,7 +17,9 @@ extension QuorumPeer {
             let reign = min(
                 leader?.nextDeadline ?? .max, learner?.nextDeadline ?? .max,
                 learner?.silenceDeadline(context) ?? .max)
-            let earliest = min(electionDeadline ?? .max, joinWatch.deadline ?? .max, reign)
+            let earliest = min(
+                electionDeadline ?? .max, joinWatch.deadline ?? .max,
+                mesh.callers.nextDeadline ?? .max, reign)
             return earliest == .max ? nil : earliest
         }
     }

@@ -101,6 +101,7 @@ package struct QuorumPeer {
         let reigns = leader?.isEstablished ?? false && !Mutant.formerEpochTold.isOn
         if reigns || learner?.isServing ?? false {
             election.settle(context.history.currentEpoch)
+            context.confirmFounding()
         }
         if activity == .electing, election.mayBegin { begin() }
         if activity == .electing { takeDecision() }

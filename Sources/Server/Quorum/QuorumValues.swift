@@ -58,6 +58,12 @@ package struct QuorumSettings: Equatable, Sendable {
     ///
     /// The server ignores servers of other ensembles.
     package var ensemble: ByteString?
+    /// The founding on disk, which stands for a missing name; nil if this server keeps none.
+    package var founding: Founding?
+    /// Whether a caller must be the process at its member's address; see `CallerCheck`.
+    package var verifiesPeers = false
+    /// A random number that is new at each start, and that other servers may know.
+    package var token: UInt64 = 0
     /// The port where followers serve observers in place of the leader; nil if observers use the
     /// leader.
     package var observerMasterPort: UInt16?

@@ -36,6 +36,9 @@ struct MutantHunt {
                     if mutant.isOfDisasters {
                         return SimulationRun(.disasters, seed: seed).report().failure
                     }
+                    if [.cloneJoins, .cloneReplacesAbsent, .leftoverJoins].contains(mutant) {
+                        return SimulationRun(.copies, seed: seed).report().failure
+                    }
                     if mutant.isOfWholeServers { return EnsembleSimulation(seed: seed).run() }
                     // A run of whole servers takes as long as four runs of peers.
                     return QuorumSimulation(seed: seed).run()

@@ -12,7 +12,7 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
-        KIND is --peers, --ensemble, --planned, --recipes, --locks, --disasters, --files or --repairs
+        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --disasters, --files or --repairs
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -40,7 +40,8 @@ struct Simulate {
             // The servers behave no differently with recipes, or if their disks are only imagined
             // to be lost.
             program.campaign.kinds =
-                serverKinds + (program.wantsDigests ? [] : [.recipes, .locks, .disasters, .files])
+                serverKinds
+                + (program.wantsDigests ? [] : [.recipes, .locks, .disasters, .files, .copies])
         }
         OwnProcess.end(program.run())
     }
@@ -55,6 +56,7 @@ struct Simulate {
             case "--power-losses": wantsPowerLosses = true
             case "--digests": wantsDigests = true
             case "--peers": campaign.kinds.append(.peers)
+            case "--copies": campaign.kinds.append(.copies)
             case "--ensemble": campaign.kinds.append(.ensemble)
             case "--planned": campaign.kinds.append(.planned)
             case "--repairs": campaign.kinds.append(.repairs)

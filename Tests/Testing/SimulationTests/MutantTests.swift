@@ -20,6 +20,11 @@ func `the simulator detects a deliberate bug in peers`(mutant: Mutant) {
     #expect(isNoticed(.waitingPingsIgnored) { EnsembleSimulation(seed: $0).run() })
 }
 
+@Test(arguments: [.cloneJoins, .cloneReplacesAbsent, .leftoverJoins] as [Mutant])
+func `the simulator detects a copy that joins`(mutant: Mutant) {
+    #expect(isNoticed(mutant) { SimulationRun(.copies, seed: $0).report().failure })
+}
+
 @Test func `the simulator detects a deliberate bug in recipes`() {
     #expect(isNoticed(.trustUnlimited) { SimulationRun(.recipes, seed: $0).report().failure })
 }

@@ -30,6 +30,11 @@ func `leaders that take their epochs from different clocks keep all promises`(se
 }
 
 @Test(arguments: Part.of(1...700 as ClosedRange<UInt64>, few: 20))
+func `clones and leftovers stay outside, and the ensemble works`(seed: UInt64) {
+    #expect(SimulationRun(.copies, seed: seed).report().failure == nil)
+}
+
+@Test(arguments: Part.of(1...700 as ClosedRange<UInt64>, few: 20))
 func `former and recovered servers stay apart, and a recovered majority works`(seed: UInt64) {
     var options = QuorumSimulation.Options()
     options.isRecovered = true

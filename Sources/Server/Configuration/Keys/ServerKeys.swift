@@ -30,6 +30,8 @@ extension ConfigurationKey {
             $0.configuration.leaderServes = $1.value.trimmed != "no"
         },
         ConfigurationKey("aviary.ensemble") { $0.readEnsemble($1) },
+        .flag("aviary.foundingId", \.keepsFounding),
+        .flag("aviary.verifyPeers", \.verifiesPeers),
     ]
 
     /// The files of a server.

@@ -84,6 +84,7 @@ extension Leader {
         }
         context.history.accept(epoch)
         if !Mutant.promiseForgotten.isOn { context.effects.add(.persistAcceptedEpoch(epoch)) }
+        context.proposeFounding()
         lastProposed = epoch.start
         phase = .offering(epoch)
         phaseDeadline = context.now + context.initTime

@@ -50,6 +50,8 @@ struct Learner {
     var wholeDatabaseWanted: Epoch?
     /// Received proposals that were not appended yet.
     var pending = PendingHistory()
+    /// What the leader has told about its ensemble.
+    var leaderMark: ByteString?
     var memberships = OfferedMemberships()
     /// The next leader, if a configuration change has ended this learner.
     var succession: Succession?
@@ -204,6 +206,9 @@ struct Learner {
         case .introduced:
             receivedEpoch(packet, &context)
         case .promised(let epoch):
+            guard context.adoptFounding(of: leaderMark) else {
+                return endAndRest("it belongs to another ensemble", &context)
+            }
             receivedOrder(packet, epoch, &context)
         case .synchronizing(let epoch):
             receivedHistory(packet, epoch, &context)
@@ -278,7 +283,7 @@ struct Learner {
             protocolVersion: context.knowsSigns
                 ? LearnerInfo.versionWithSignsOfLife : LearnerInfo.versionWithSecureClients,
             configVersion: context.committed.version,
-            ensemble: context.settings.ensemble
+            ensemble: context.ensembleMark
         ).write(to: &writer)
         context.effects.send(
             link,
@@ -305,7 +310,8 @@ struct Learner {
             end("the leader's first packet was not LEADERINFO")
             return
         }
-        guard !context.isForeign(Learner.ensemble(of: packet), leader) else {
+        leaderMark = Learner.ensemble(of: packet)
+        guard !context.isForeign(leaderMark, leader) else {
             endAndRest("it belongs to another ensemble", &context)
             return
         }

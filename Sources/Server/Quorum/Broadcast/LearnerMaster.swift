@@ -147,7 +147,7 @@ extension LearnerMaster {
     mutating func offer(_ epoch: Epoch, at index: Int, _ context: inout PeerContext) {
         var writer = JuteWriter(capacity: 4)
         writer.writeInt32(LearnerInfo.protocolVersion)
-        EnsembleMark.write(context.settings.ensemble, to: &writer)
+        EnsembleMark.write(context.ensembleMark, to: &writer)
         // A backup follows every history, also one that is restored with a lower epoch.
         if !context.isBackup(learners[index].server) {
             RecoveryMark.write(context.history.firstEpoch, to: &writer)

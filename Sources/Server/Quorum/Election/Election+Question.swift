@@ -9,7 +9,7 @@ extension Election {
             let question = Notification(
                 state: .looking, leader: Vote.none.leader, zxid: Vote.none.zxid, round: round,
                 epoch: Vote.none.epoch, configuration: context.notedConfiguration,
-                ensemble: context.settings.ensemble)
+                ensemble: context.ensembleMark)
             outgoing.append((voter, question))
         }
     }

@@ -126,7 +126,7 @@ struct Election {
         let notification = Notification(
             state: state, leader: vote.leader, zxid: vote.zxid, round: vote.round,
             epoch: vote.epoch, configuration: context.notedConfiguration,
-            ensemble: context.settings.ensemble)
+            ensemble: context.ensembleMark)
         outgoing.append((server, notification))
     }
 

@@ -4,7 +4,7 @@ import AviaryRecords
 /// The links between the election ports: one for each pair of servers, dialed by the server with
 /// the larger id.
 ///
-/// The server with the smaller id dials only to ask for a call: it sends its greeting and hangs up.
+/// The server with the smaller id dials only to ask for a call: that link carries no votes.
 /// A link is made when there is a notification to send. While there is no link, a newer
 /// notification replaces the waiting one, because only the newest vote matters.
 struct ElectionMesh {
@@ -70,6 +70,7 @@ struct ElectionMesh {
     /// Accepted links without a greeting, oldest first.
     private var strangers: [Stranger] = []
     private var events: [Event] = []
+    var callers = CallerCheck()
 
     init(me: ServerID) { self.me = me }
 
@@ -160,28 +161,21 @@ struct ElectionMesh {
         peers[server]?.dialing = nil
         peers[server]?.failedAddresses = 0
         peers[server]?.isUnproven = true
-        if server > me, peers[server]?.link != nil {
+        if server > me, peers[server]?.link != nil || callers.isBusy(with: server) {
             // The server has dialed us in the meantime. If we asked for a call now, it would
             // replace that link.
+            if peers[server]?.link == nil { delayDial(server, context) }
             servers[link] = nil
             context.effects.add(.electionClose(link))
             return
         }
-        var writer = JuteWriter(capacity: 64)
-        if context.settings.greetsWithAllAddresses {
-            ElectionGreeting(server: me, addresses: context.ownElection)
-                .write(to: &writer, version: ElectionGreeting.version2)
-        } else {
-            ElectionGreeting(server: me, addresses: Array(context.ownElection.prefix(1)))
-                .write(to: &writer)
-        }
-        context.effects.add(.electionSend(link, writer.copyBytes()))
+        context.effects.add(.electionSend(link, context.greeting))
         if server < me {
             adopt(link, server, FrameStream(), &context)
         } else {
             // The server will call back. If it does not, it is dialed again.
             servers[link] = nil
-            context.effects.add(.electionClose(link))
+            callers.asked(server, on: link, &context)
             delayDial(server, context)
         }
     }
@@ -297,9 +291,14 @@ struct ElectionMesh {
             context.effects.add(.electionClose(link))
             return
         }
-        let server = greeting.server
-        if peers[server] == nil { peers[server] = Peer() }
-        peers[server]?.ownEndpoints = greeting.endpoints
+        let call = CallerCheck.Call(link: link, greeting: greeting, stream: stream)
+        let isLinked = peers[greeting.server]?.link != nil
+        if !callers.takes(call, isLinked: isLinked, &context) { answer(call, &context) }
+    }
+
+    mutating func answer(_ call: CallerCheck.Call, _ context: inout PeerContext) {
+        let (link, server, stream) = (call.link, call.greeting.server, call.stream)
+        peers[server, default: Peer()].ownEndpoints = call.greeting.endpoints
         if server > me {
             adopt(link, server, stream, &context)
         } else {
@@ -325,10 +324,11 @@ struct ElectionMesh {
         return !absent.isEmpty
     }
 
-    private mutating func readFrames(_ link: LinkID, _ context: inout PeerContext) {
+    mutating func readFrames(_ link: LinkID, _ context: inout PeerContext) {
         guard let server = servers[link], peers[server]?.link == link else { return }
         do {
             while let payload = try streams[link]?.next() {
+                if callers.handles(payload, on: link, &context) { continue }
                 let isFirst = peers[server]?.isSilent ?? true
                 peers[server]?.isSilent = false
                 if let suspicion = Suspicion(payload: payload) {

@@ -50,6 +50,12 @@ struct FrameStream {
         return payload
     }
 
+    /// Makes `next` return these payloads first.
+    mutating func putBack(_ payloads: [[UInt8]]) {
+        let frames = payloads.flatMap { payload in FrameStream.frame { $0.writeBytes(payload) } }
+        bytes.insert(contentsOf: frames, at: start)
+    }
+
     /// Returns a payload after its length, as it is sent.
     static func frame(_ write: (inout JuteWriter) -> Void) -> [UInt8] {
         var writer = JuteWriter(capacity: 256)

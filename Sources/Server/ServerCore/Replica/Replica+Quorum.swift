@@ -130,6 +130,7 @@ extension Replica {
         case .persistAcceptedEpoch(let epoch): try disk.persist(acceptedEpoch: epoch)
         case .persistCurrentEpoch(let epoch): try disk.persist(currentEpoch: epoch)
         case .persistFirstEpoch(let epoch): try disk.persist(firstEpoch: epoch)
+        case .persistFounding(let founding): try disk.persist(founding)
         case .append(let proposals):
             if !isPrimary {
                 metrics.add(.learnerProposalReceivedCount, proposals.count)

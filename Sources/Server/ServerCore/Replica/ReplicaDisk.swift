@@ -38,6 +38,7 @@ package protocol ReplicaDisk: AnyObject {
     func persist(acceptedEpoch: Epoch) throws(StorageError)
     func persist(currentEpoch: Epoch) throws(StorageError)
     func persist(firstEpoch: Epoch) throws(StorageError)
+    func persist(_ founding: Founding) throws(StorageError)
 
     /// Starts a new log file with the next entry, after everything queued.
     func rollLog()

@@ -108,6 +108,10 @@ final class ServerDisk: ReplicaDisk {
 
     func persist(firstEpoch: Epoch) throws(StorageError) { try epochs.writeFirst(firstEpoch) }
 
+    func persist(_ founding: Founding) throws(StorageError) {
+        try FoundingFile(directories, in: fileSystem).write(founding)
+    }
+
     func persist(currentEpoch: Epoch) throws(StorageError) {
         try epochs.writeCurrent(currentEpoch)
     }

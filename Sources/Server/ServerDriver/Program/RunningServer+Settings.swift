@@ -71,6 +71,9 @@ extension RunningServer {
             packetSizeMax: configuration.packetSizeMax,
             committedLogCountMax: configuration.committedLogCountMax)
         settings.ensemble = configuration.ensemble.map { ByteString($0) }
+        settings.founding = identity?.founding
+        settings.verifiesPeers = configuration.verifiesPeers
+        settings.token = UInt64.random(in: .min ... .max)
         settings.greetsWithAllAddresses = configuration.severalAddressesEnabled
         settings.snapshotSizeFactor = configuration.snapshotSizeFactor
         settings.observerMasterPort = configuration.observerMasterPort

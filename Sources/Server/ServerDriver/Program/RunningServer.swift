@@ -15,7 +15,7 @@ final class RunningServer {
     var ioGroup: MultiThreadedEventLoopGroup?
     private let logPool = NIOThreadPool(numberOfThreads: 1)
     let snapshotPool = NIOThreadPool(numberOfThreads: 1)
-    private let identity: ServerIdentity?
+    let identity: ServerIdentity?
     /// The program that this server is a part of; nil for a program of its own.
     let guest: GuestServer?
     /// What stops the server; nil if signals do.
@@ -212,6 +212,9 @@ final class RunningServer {
             connectTimeout: .milliseconds(Int64(files.configuration.connectTimeout)),
             security: peerSecurity, logins: files.peerLogins)
         if let peerSecurity { watch(peerSecurity.context, "servers", host.loop) }
+        links.addresses.expectsStaleNames =
+            !files.configuration.verifiesPeers
+            || ProcessEnvironment["KUBERNETES_SERVICE_HOST"] != nil
         host.links = links
         if files.configuration.reconfigEnabled {
             let serverLog = serverLog

@@ -10,6 +10,8 @@ final class ServerIdentity {
     private let directories: [String]
     private let fileSystem: any FileSystem
     private var wasMember: Bool
+    /// The founding at the start; nil if the server keeps none.
+    private(set) var founding: Founding?
 
     /// Checks the directories of an ensemble member.
     ///
@@ -36,6 +38,9 @@ final class ServerIdentity {
         switch check.verdict {
         case .refuse(let error): throw error
         case .start(let changed):
+            if files.configuration.keepsFounding, check.ensemble == nil {
+                founding = try FoundingFile(directories, in: fileSystem).open(check.places)
+            }
             for place in changed { try place.identity?.write(in: place.path, of: fileSystem) }
         }
     }

@@ -35,6 +35,10 @@ final class PeerAddresses {
     private var checked: [String: String] = [:]
     private var dials: [Int: Dial] = [:]
     private var dialCount = 0
+    /// Whether a caller may replace an address that DNS gives, as a restarted pod must.
+    ///
+    /// Elsewhere such a caller can be a clone whose original restarts.
+    var expectsStaleNames = false
 
     init(loop: any EventLoop, names: PeerNames, serverLog: ServerLog) {
         self.loop = loop
@@ -111,7 +115,7 @@ final class PeerAddresses {
         checked[host] = source
         resolve(host) { [self] addresses in
             guard checked[host] == source else { return }
-            guard addresses.contains(where: { $0.host == source }) else {
+            guard addresses.contains(where: { $0.host == source || !expectsStaleNames }) else {
                 return probe(member, at: addresses, calledFrom: source)
             }
             checked[host] = nil

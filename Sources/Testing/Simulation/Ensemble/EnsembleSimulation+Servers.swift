@@ -68,6 +68,7 @@ extension EnsembleSimulation {
             myID: server.id, tickTime: EnsembleSimulation.tickTime, connectTimeout: 400)
         quorum.committedLogCountMax = 20
         quorum.bootstrapPatience = 300
+        (quorum.verifiesPeers, quorum.token) = (admin != nil, UInt64(now))
         quorum.snapshotSizeFactor = seed % 4 == 0 ? 0.33 : 0
         quorum.observerMasterPort = seed % 3 == 1 ? UInt16(EnsembleSimulation.observersPort) : nil
         quorum.observersKeepLog = observersKeepLog

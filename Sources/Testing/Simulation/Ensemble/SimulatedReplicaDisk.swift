@@ -189,6 +189,10 @@ final class SimulatedReplicaDisk: ReplicaDisk {
 
     func persist(firstEpoch: Epoch) throws(StorageError) { try epochs.writeFirst(firstEpoch) }
 
+    func persist(_ founding: Founding) throws(StorageError) {
+        try FoundingFile(directories, in: fileSystem).write(founding)
+    }
+
     func persist(currentEpoch: Epoch) throws(StorageError) {
         fileSystem.activity = .promising
         defer { fileSystem.activity = nil }

@@ -16,6 +16,7 @@ extension QuorumSimulation {
             servers[host].disk.persistCurrent(epoch)
         case .persistFirstEpoch(let epoch):
             servers[host].disk.firstEpoch = epoch
+        case .persistFounding(let founding): servers[host].disk.founding = founding
         case .append(let proposals):
             servers[host].disk.append(proposals)
             checker.appended(id, servers[host].disk, fail)

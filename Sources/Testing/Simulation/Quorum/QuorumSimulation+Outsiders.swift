@@ -29,7 +29,7 @@ extension QuorumSimulation {
     }
 
     /// Returns a disk with one transaction that both sides have, and one that only this side has.
-    private static func disk(isRecovered: Bool) -> ToyDisk {
+    static func disk(isRecovered: Bool) -> ToyDisk {
         let epoch = isRecovered ? recoveryEpoch : Epoch(2)
         var disk = ToyDisk.begun
         disk.append(
@@ -48,7 +48,9 @@ extension QuorumSimulation {
         case .roleChanged(.looking): break
         case .roleChanged, .persistAcceptedEpoch, .persistCurrentEpoch, .append, .truncateLog,
             .loadSnapshot:
-            fail("\(servers[host].member.id) joins the other side of a recovery")
+            let side =
+                options.hasCopies ? "as a clone or a leftover" : "the other side of a recovery"
+            fail("\(servers[host].member.id) joins \(side)")
         default: break
         }
     }

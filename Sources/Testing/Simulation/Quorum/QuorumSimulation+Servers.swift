@@ -7,7 +7,7 @@ import Quorum
 extension QuorumSimulation {
     /// Starts a server with the content of its disk.
     func start(_ host: Int) {
-        guard servers[host].peer == nil else { return }
+        guard servers[host].peer == nil, !delaysCopy(host) else { return }
         var settings = QuorumSettings(
             myID: servers[host].member.id, tickTime: QuorumSimulation.tickTime,
             connectTimeout: 400)
@@ -15,6 +15,7 @@ extension QuorumSimulation {
         settings.bootstrapPatience = 300
         settings.snapshotSizeFactor = 0
         settings.leaderTimeout = [0, 100, 300][Int(seed % 3)]
+        guardAgainstCopies(&settings, servers[host])
         var (tree, history) = servers[host].disk.recover(recentMax: 20)
         if options.isRestored {
             // Each start can jump again, and the clocks are up to a minute apart.
@@ -55,7 +56,7 @@ extension QuorumSimulation {
     private func wipeOnce(_ host: Int) {
         guard !isCalm, counts["wipe"] == nil, random.chance(1, in: 8),
             servers.allSatisfy({ $0.disk.currentEpoch > .zero }),
-            !options.isRecovered || servers[host].isOutsider
+            mayLoseDisk(servers[host])
         else { return }
         trace { "\(servers[host].member.id) loses its disk" }
         count("wipe")

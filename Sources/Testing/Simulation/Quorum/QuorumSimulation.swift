@@ -34,6 +34,8 @@ package final class QuorumSimulation {
         package var isRestored = false
         /// Whether some servers have recovered data, and the others the data from before.
         package var isRecovered = false
+        /// Whether clones of voters run too, or servers with the disks of an earlier ensemble.
+        package var hasCopies = false
         /// Whether to print every step.
         package var isTraced = false
 
@@ -112,6 +114,7 @@ package final class QuorumSimulation {
         }
         self.random = random
         if options.isRecovered { divideByRecovery() }
+        if options.hasCopies { addCopies() }
     }
 
     /// Executes the run; returns nil if it was successful, otherwise the first failure.
@@ -215,7 +218,7 @@ package final class QuorumSimulation {
 
     func fail(_ reason: String) {
         if failure == nil {
-            failure = "seed \(seed), \(now) us: \(reason)"
+            failure = (options.hasCopies ? "copies " : "") + "seed \(seed), \(now) us: \(reason)"
             trace { reason }
         }
     }

@@ -7,8 +7,12 @@ final class SimulatedPeer {
     var disk: ToyDisk
     /// The lost disk before the current one, in its last state.
     var lostDisk: ToyDisk?
-    /// Whether a recovery separates the data of this server from that of the majority.
+    /// Whether this server must stay outside: a recovery separates its data, or it is a copy.
     var isOutsider = false
+    /// The server whose clone this is.
+    var original: SimulatedPeer?
+    /// Whether it checks callers and foundings, in a run with copies.
+    var knowsCopies = true
     /// nil while the server is down.
     var peer: QuorumPeer?
     private(set) var tree = ToyTree()

@@ -11,6 +11,7 @@ struct ToyDisk {
     private(set) var formerEpoch = Epoch.zero
     /// The epoch with which the ensemble was recovered; zero if it never was.
     var firstEpoch = Epoch.zero
+    var founding = Founding.unknown
     /// Durable snapshots, in the order of their zxids.
     private(set) var snapshots: [(zxid: Zxid, tree: ToyTree)] = []
     /// Durable entries of the log.

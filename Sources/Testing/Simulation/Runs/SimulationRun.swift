@@ -4,6 +4,8 @@ package struct SimulationRun: Sendable {
     package enum Kind: String, Sendable {
         /// Peers with simplified disks, for elections and broadcast.
         case peers
+        /// Such peers, with clones of voters or with disks that an earlier ensemble has left.
+        case copies
         /// Complete servers with clients and files.
         case ensemble
         /// Complete servers whose members an operator changes step by step.
@@ -68,10 +70,11 @@ package struct SimulationRun: Sendable {
     /// Executes the run and returns its result.
     package func report(isTraced: Bool = false) -> Report {
         switch kind {
-        case .peers:
+        case .peers, .copies:
             var options = QuorumSimulation.Options()
             options.isTraced = isTraced
             options.limits = limits
+            options.hasCopies = kind == .copies
             let simulation = QuorumSimulation(seed: seed, options: options)
             let failure = simulation.run()
             return Report(
