@@ -16,6 +16,7 @@ from harness.certificates import Authority
 from harness.image import say
 from harness.launcher import Launcher
 from harness.load import Load
+from harness.manifests import render
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(150)]
@@ -519,6 +520,48 @@ def test_compose_files_of_this_project_start_servers_that_keep_data(project, kaz
     assert client.get("/written")[0] == b"by the last"
     if "ZOO_TICK_TIME" in ensemble.text:
         assert b"tickTime=1234" in client.command(b"conf").encode()
+
+
+@pytest.mark.budget(300)
+def test_leftover_volumes_do_not_replace_a_new_compose_ensemble(engine, project, kazoo, tmp_path):
+    ensemble = project("")
+
+    def resize(count, ready):
+        (tmp_path / "z.yaml").write_text(f"ensemble: z\nservers: {count}\n")
+        ensemble.text = re.sub(r"\n +ports: .*", "", render("compose", tmp_path / "z.yaml", "--image", engine.image))
+        ensemble("up", "-d", "--remove-orphans")
+        containers = [ensemble.container(f"zoo{each + 1}").wait_ready() for each in range(ready)]
+        return kazoo(f"{containers[-1].addresses[0]}:2181")
+    resize(3, ready=3).stop()
+    resize(5, ready=5).create("/old")
+    resize(3, ready=3).stop()
+    ensemble.down()
+    resize(3, ready=3).create("/new")
+    assert sorted(resize(5, ready=3).get_children("/")) == ["new", "zookeeper"]
+    for name in ("zoo4", "zoo5"):
+        leftover = ensemble.container(name)
+        eventually(lambda leftover=leftover: "left from an earlier ensemble" in leftover.log, 30, "the warning")
+        assert not leftover.health().startswith("ready")
+    # The commands of the manual.
+    ensemble("rm", "-sf", "zoo4", "zoo5")
+    engine("volume", "rm", *(f"{ensemble.name}_{kind}{each}" for kind in ("data", "datalog") for each in (4, 5)))
+    assert sorted(resize(5, ready=5).get_children("/")) == ["new", "zookeeper"]
+
+
+def test_leftover_volume_of_the_observer_file_stays_out(project):
+    four, three = (re.sub(r"\n +(build|ports): .*", "", (FILES / f"{name}.yaml").read_text()) for name in ("observer", "three-servers"))
+    ensemble = project(four)
+    four = ensemble.text
+    ensemble("up", "-d")
+    ensemble.container("zoo4").wait_ready()
+    ensemble.text = three
+    ensemble("down", "-v", "--remove-orphans")
+    ensemble.text = four
+    ensemble("up", "-d")
+    ensemble.container("zoo1").wait_ready()
+    leftover = ensemble.container("zoo4")
+    eventually(lambda: "left from an earlier ensemble" in leftover.log, 30, "the warning")
+    assert not leftover.health().startswith("ready")
 
 
 @pytest.fixture

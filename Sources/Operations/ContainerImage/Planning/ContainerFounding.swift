@@ -14,6 +14,15 @@ extension ContainerServerPlanner {
         settings.set(key, String(count), ContainerSettings.defaultSource)
     }
 
+    /// Lets the ensemble number its founding, because an earlier one had the same environment.
+    mutating func setFoundingID() {
+        let key = "aviary.foundingId"
+        guard hasMembers, settings[key] == nil, settings["aviary.ensemble"] == nil,
+            situation.variables["AVIARY_STATEFUL_SET"] == nil
+        else { return }
+        settings.set(key, "true", ContainerSettings.defaultSource)
+    }
+
     /// The name of all pods of the stateful set; nil unless AVIARY_JOIN names a pod as POD.SERVICE.
     private var headlessService: String? {
         guard situation.variables["KUBERNETES_SERVICE_HOST"] != nil,

@@ -214,6 +214,7 @@ struct ContainerServerPlanner {
                 "localhost:2888:3888\(impliedClientPort)",
                 "the default")
         }
+        setFoundingID()
         let configuration = try parse(path)
         var plan = ContainerPlan(.serve(configuration: path))
         plan.variables = environment.serverVariables
@@ -236,7 +237,7 @@ struct ContainerServerPlanner {
         return plan
     }
 
-    private var hasMembers: Bool {
+    var hasMembers: Bool {
         settings["dynamicConfigFile"] != nil
             || settings.all.contains { Membership.isKey($0.key) }
     }
