@@ -123,6 +123,7 @@ containerSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
+# The account may read the administrator's password. With `create: false`, name one that no other pod uses; `default` is refused.
 serviceAccount:
   create: true
   name: ""

@@ -68,10 +68,17 @@ def test_values_reach_the_server() -> None:
     ({"config": {"dataDir": "/x"}}, "own value of dataDir"), ({"tls": {"client": {"enabled": True}}}, "needs secretName"),
     ({"auth": {"client": {"enabled": True}}}, "auth.client needs"), ({"minServerId": 0}, "must be 1"), ({"backup": None}, "--reuse-values"),
     ({"tls": {"auto": True, "quorum": {"enabled": True, "secretName": "tls"}}}, "its own CA"), ({"tls": {"stage": "closed"}}, "stage"),
+    ({"serviceAccount": {"create": False}}, "serviceAccount.name"), ({"serviceAccount": {"name": "default"}}, "serviceAccount.name"),
 ])
 def test_wrong_values_are_refused_with_a_reason(values: dict, reason: str) -> None:
     ran = helm("template", "zk", CHART, values=values)
     assert ran.returncode != 0 and reason in ran.stderr.replace("persistence.size", "persistence/size")
+
+
+@pytest.mark.parametrize("account, name", [({"create": True}, "zk-zookeeper"), ({"create": False, "name": "own"}, "own")])
+def test_only_the_account_of_the_pods_gets_rights(account: dict, name: str) -> None:
+    [binding] = [each for each in template({"serviceAccount": account}) if each["kind"] == "RoleBinding"]
+    assert [each["name"] for each in binding["subjects"]] == [name]
 
 
 def test_alerts_are_those_of_compose_for_this_release(tmp_path: pathlib.Path) -> None:

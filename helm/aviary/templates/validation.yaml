@@ -26,6 +26,9 @@
 {{- if or $v.persistence.existingClaim $v.persistence.dataLogDir.existingClaim }}
 {{- $wrong = append $wrong (printf "persistence.existingClaim is not supported: each server needs a claim of its own. A claim with the name data-%s-0 is used as it is" $name) }}
 {{- end }}
+{{- if eq (include "aviary.serviceAccount" .) "default" }}
+{{- $wrong = append $wrong "the pods need a service account of their own, or every pod with the account `default` could read the administrator's password. Set serviceAccount.create=true, or name another account in serviceAccount.name" }}
+{{- end }}
 {{- if $v.auth.enabled }}{{ $wrong = append $wrong "auth.enabled and its neighbors are below auth.client now" }}{{ end }}
 {{- with $v.auth.client }}{{ if and .enabled (not (and .serverUsers (or .existingSecret .serverPasswords))) }}
 {{- $wrong = append $wrong (printf "auth.client needs serverUsers, and existingSecret or serverPasswords. To keep generated passwords: kubectl annotate secret %s-client-auth helm.sh/resource-policy=keep, and name it as existingSecret" $name) }}
