@@ -1,3 +1,4 @@
+import Configuration
 package import Ensembles
 import Messages
 import ServerHosts
@@ -76,16 +77,26 @@ package enum ConsoleRelay {
         defer { Descriptor.close(lock) }
         guard Descriptor.tryLock(lock) else { return announce(try runningPort(in: path)) }
         Descriptor.overwrite(lock, with: "")
-        let relay = isOnlyForFindings ? nil : try relay(to: port, of: folder)
+        let relay = isOnlyForFindings ? nil : try relay(to: port, of: folder, in: ensemble.folder)
         Descriptor.overwrite(lock, with: "\(relay?.port ?? port)\n")
         announce(String(relay?.port ?? port))
         let examination = RelayedExamination(of: ensemble.folder, for: server, at: port)
         keep(relay, examination, for: folder.server, of: ensemble.folder, waitForStop)
     }
 
-    private static func relay(to port: Int, of folder: ServerFolder) throws -> PortRelay {
+    private static func relay(to port: Int, of folder: ServerFolder, in home: EnsembleFolder) throws
+        -> PortRelay
+    {
         let server = folder.server.id
-        guard let relay = try PortRelay(to: port, at: folder.adminHost, of: folder) else {
+        // A spec can name a super user of its own.
+        let named = folder.settings.access.superDigest
+        let ofSpec = named == home.operatorCredential?.digest ? nil : named
+        let relay = try PortRelay(to: port, at: folder.adminHost, of: folder) { claim in
+            // The time to compare digests tells nothing about the password.
+            let digest = OperatorCredential(authentication: claim).digest
+            return digest == ofSpec || digest == home.operatorCredential?.digest
+        }
+        guard let relay else {
             throw LauncherError("server \(server) is on this machine, and needs no relay")
         }
         if let problem = relay.problem {

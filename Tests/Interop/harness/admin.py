@@ -35,16 +35,18 @@ def command(port, name, **more):
     return json.loads(body)
 
 
-def require_console(launcher, count, tls=None):
+def require_console(launcher, count, tls=None, operator=None):
     """Opens the console of an ensemble whose admin ports this machine cannot reach. It must know all servers, who uses them, and
-    what the doctor of this machine finds. `tls` is the context for a console with HTTPS. Returns the address."""
+    what the doctor of this machine finds. `tls` is the context for a console with HTTPS. `operator` is the file with the password, for a
+    tunnel that adds a certificate. Returns the address."""
+    headers = {"Authorization": "digest " + operator.read_text().strip()} if operator else {}
     address = launcher("console", "--print").strip()
     assert launcher("console", "--print").strip() == address
     with urllib.request.urlopen(address, timeout=20, context=tls) as page:
         assert "Aviary" in page.read().decode()
 
     def state():
-        with urllib.request.urlopen(f"{address}/data/state", timeout=20, context=tls) as answer:
+        with urllib.request.urlopen(urllib.request.Request(f"{address}/data/state", headers=headers), timeout=20, context=tls) as answer:
             return json.load(answer)
     assert len(state()["servers"]) == count
     eventually(lambda: state()["findingsOf"] == "doctor", 60, "the doctor's findings", every=0.5)

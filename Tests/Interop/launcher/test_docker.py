@@ -254,5 +254,5 @@ def test_containers_get_tls_and_a_new_ca_while_a_backup_runs(launcher, backup, k
     require_closed(addresses, options)
     copy.has(kazoo(addresses, **options).create("/a", include_data=True)[1].czxid)
     copy.stop()
-    admin.require_console(launcher, 3)
+    admin.require_console(launcher, 3, operator=tmp_path / "home" / NAME / "operator")
     eventually(lambda: engine("inspect", "-f", "{{.State.Health.Status}}", f"aviary-{NAME}-1").strip() == "healthy", 90, every=1)

@@ -220,5 +220,5 @@ def test_hosts_get_their_own_keys_and_not_that_of_the_ca(machines, launcher, bac
     require_closed(addresses, options)
     files = {str(each.relative_to(machines.state(2))): each.stat().st_mode & 0o777 for each in machines.state(2).rglob("tls/*")}
     assert files == {"orders/2/tls/ca.pem": 0o600, "orders/2/tls/server.pem": 0o600}
-    admin.require_console(launcher, 3)
+    admin.require_console(launcher, 3, operator=tmp_path / "home" / "orders" / "operator")
     backup("--dir", tmp_path / "home").has(kazoo(addresses, **options).create("/a", include_data=True)[1].czxid)

@@ -25,19 +25,22 @@ package final class PortRelay {
     /// Opens a relay to a port of a server; nil if programs of this machine need none.
     ///
     /// The server listens there at `host`. The relay gets the same number, or another one if that is taken.
+    /// If the relay adds the server's certificate, each request needs a `user:password` that it `accepts`.
     package convenience init?(
-        to port: Int, at host: String = "localhost", of folder: ServerFolder
+        to port: Int, at host: String = "localhost", of folder: ServerFolder,
+        accepts: @escaping @Sendable (String) -> Bool
     ) throws(LauncherError) {
         let place = ProbeAddress(host: host, port: port)
         let command =
             folder.needsTLSRelay
             ? folder.adminTunnel(port) : folder.host.tunnel(to: place, of: folder)
         guard let command else { return nil }
-        try self.init(through: command, at: port)
+        try self.init(
+            through: command, at: port, gate: folder.needsTLSRelay ? TunnelGate(accepts) : nil)
     }
 
     /// Opens a relay through a command.
-    init(through command: [String], at wanted: Int) throws(LauncherError) {
+    init(through command: [String], at wanted: Int, gate: TunnelGate? = nil) throws(LauncherError) {
         guard let socket = PortReservation.take(wanted, isLoopback: true, orAny: true) else {
             throw LauncherError("no port of this machine is free")
         }
@@ -50,7 +53,7 @@ package final class PortRelay {
         }
         port = socket.port
         self.command = command
-        let connections = Connections()
+        let connections = Connections(gate)
         self.connections = connections
         source = DispatchSource.makeReadSource(
             fileDescriptor: listener, queue: DispatchQueue(label: "relay"))
@@ -88,6 +91,21 @@ package final class PortRelay {
     private final class Connections: Sendable {
         private let programs = Mutex<(running: [Int32], areNew: Bool, isEnded: Bool)>(
             ([], false, false))
+        private let gate: TunnelGate?
+
+        init(_ gate: TunnelGate?) { self.gate = gate }
+
+        /// Returns a new descriptor from which a program reads what the caller may send.
+        private func input(from socket: CInt) -> CInt? {
+            guard let caller = try? Descriptor.copy(socket) else { return nil }
+            guard let gate else { return caller }
+            guard let (near, far) = try? StreamSocket.makePair() else {
+                Descriptor.close(caller)
+                return nil
+            }
+            DispatchQueue(label: "gate").async { gate.run(from: caller, to: near) }
+            return far
+        }
 
         func begin(_ command: [String], _ socket: CInt) {
             programs.withLock { programs in
@@ -97,7 +115,9 @@ package final class PortRelay {
                 // Its messages would disturb the output of this program.
                 guard let nothing = try? Descriptor.open("/dev/null", .write) else { return }
                 defer { Descriptor.close(nothing) }
-                let inherited: [(CInt, CInt)] = [(socket, 0), (socket, 1), (nothing, 2)]
+                guard let input = input(from: socket) else { return }
+                defer { Descriptor.close(input) }
+                let inherited: [(CInt, CInt)] = [(input, 0), (socket, 1), (nothing, 2)]
                 guard let pid = try? Processes.spawn("/usr/bin/env", command, inherited) else {
                     return
                 }
