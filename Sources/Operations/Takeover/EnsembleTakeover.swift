@@ -99,6 +99,9 @@ package final class EnsembleTakeover {
         if product == .aviary {
             for text in found.notes { note("aviary: \(text)") }
             try check(sources, of: found.spec, areAddresses: existing.isLive)
+            if !existing.isLive, hosts == nil {
+                note(Message("aviary: " + SettingsReview.noteOnAdministrators))
+            }
         }
         let doors = EnsembleTakeover.doors(found)
         if existing.isLive { try review(found.spec, doors: doors) }

@@ -315,7 +315,7 @@ def test_rights_by_address_use_the_forwarded_address_if_enabled(administered, ka
     seen = []
     for kind in (under_test, "apache"):
         properties = ["zookeeper.IPAuthenticationProvider.usexforwardedfor=true"]
-        server, port = administered(kind, properties=properties, **{"admin.rateLimiterIntervalInMS": 0})
+        server, port = administered(kind, properties=properties, **{"admin.rateLimiterIntervalInMS": 0, "aviary.adminByRootACL": "true"})
         kazoo(server.address).set_acls("/", [make_acl("ip", "10.1.2.3", all=True), make_acl("world", "anyone", read=True)])
         seen.append([ask(port, "/commands/snapshot?streaming=false", headers={"Authorization": "ip", **more})[0] for more in (
             {}, {"X-Forwarded-For": "10.1.2.3"}, {"X-Forwarded-For": "no address"}, {"X-Forwarded-For": "10.1.2.3, 10.9.9.9"},

@@ -187,6 +187,7 @@ def test_admin_server_can_require_certificates_and_uses_their_rights(make_server
     port = places.free_port()
     server = make_server(**keys(authority, **{
         "admin.enableServer": "true", "admin.serverPort": port, "admin.forceHttps": "true", "admin.needClientAuth": "true",
+        "aviary.adminByRootACL": "true",
         "admin.rateLimiterIntervalInMS": "0", "authProvider.1": "org.apache.zookeeper.server.auth.X509AuthenticationProvider"}))
     server.start().wait_serving()
     kazoo(server.address).set_acls("/", [make_acl("x509", "CN=boss", all=True), make_acl("world", "anyone", read=True)])

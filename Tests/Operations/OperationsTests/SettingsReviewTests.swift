@@ -31,7 +31,8 @@ import Testing
         let found = try verdict(
             ", \"zookeeper.snapCont\": \"5\", \"java.security.auth.login.config\": \"/etc/jaas.conf\""
         )
-        #expect(found.refusal == nil && found.notes.count == 2)
+        #expect(found.refusal == nil && found.notes.count == 3)
         #expect(found.notes[0].contains("snapCont") && found.notes[1].contains("/etc/jaas.conf"))
+        #expect(found.notes[2].contains("aviary.adminByRootACL=true"))
     }
 }

@@ -57,6 +57,7 @@ private let effective = [
     "client.certReload=false", "admin.enableServer=false", "admin.serverAddress=h",
     "admin.serverPort=1", "admin.commandURL=/a", "admin.idleTimeout=1",
     "admin.portUnification=true", "admin.forceHttps=true", "admin.needClientAuth=true",
+    "aviary.adminByRootACL=true",
     "admin.rateLimiterIntervalInMS=1", "admin.snapshot.enabled=false",
     "admin.restore.enabled=false", "metricsProvider.httpHost=h", "metricsProvider.httpPort=1",
     "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",

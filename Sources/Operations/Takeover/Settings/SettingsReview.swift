@@ -21,6 +21,11 @@ struct SettingsReview {
     /// The port of an AdminServer that no setting names.
     private static let usualPort = 8080
 
+    /// The note for servers whose options are unknown: these can name a super user.
+    static let noteOnAdministrators =
+        "if a super user, TLS or a login is set, only the super user will be able to take and "
+        + "restore snapshots at the admin port. " + AdminConfiguration.administratorAdvice
+
     /// Asks about all servers of a spec that are not Aviary's yet.
     ///
     /// `doors` are other addresses of the servers, by id.
@@ -84,7 +89,8 @@ struct SettingsReview {
         environment.isStart = true
         // Every file has a data directory.
         let text = (["dataDir=/"] + lines).joined(separator: "\n")
-        let problems = ServerConfiguration.parse(text, file: "", environment: environment).problems
+        let (settings, problems) = ServerConfiguration.parse(
+            text, file: "", environment: environment)
         let errors = problems.filter { $0.severity == .error }.map(\.message)
         var notes = problems.filter { $0.severity == .warning }.map(\.message)
         if let file = properties["java.security.auth.login.config"]?.string {
@@ -92,6 +98,7 @@ struct SettingsReview {
                 "its logins in \(file) were not checked. Kerberos needs MIT's library on its host"
             )
         }
+        notes += settings.administrationNotes
         return (errors.isEmpty ? nil : errors.joined(separator: "\n"), notes)
     }
 
@@ -107,6 +114,8 @@ struct SettingsReview {
             let places = silent.map(\.place.text).joined(separator: ", ")
             let text = "the settings were not checked, because no AdminServer showed them"
             notes.append(ServerNotes.line("\(text) at \(places). \(all)", about: silent.map(\.id)))
+            notes.append(
+                ServerNotes.line(SettingsReview.noteOnAdministrators, about: silent.map(\.id)))
         }
         return notes
     }

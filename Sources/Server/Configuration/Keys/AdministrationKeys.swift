@@ -30,6 +30,8 @@ package struct AdminConfiguration: Equatable, Sendable {
     package var needsTLS = false
     /// Whether clients must show a certificate (`admin.needClientAuth`).
     package var needsClientCertificate = false
+    /// Whether the ACL of `/` names administrators also on a secured server (`aviary.adminByRootACL`).
+    package var trustsRootACL = false
 
     package init() {}
 }
@@ -84,6 +86,7 @@ extension ConfigurationKey {
         .lenientFlag("admin.portUnification", \.admin.isUnified),
         .lenientFlag("admin.forceHttps", \.admin.needsTLS),
         .lenientFlag("admin.needClientAuth", \.admin.needsClientCertificate),
+        .flag(AdminConfiguration.rootACLKey, \.admin.trustsRootACL),
         .lenientFlag(
             "IPAuthenticationProvider.usexforwardedfor", \.admin.trustsForwardedFor),
         .lenientFlag("audit.enable", \.isAudited),

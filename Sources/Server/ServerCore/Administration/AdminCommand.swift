@@ -94,7 +94,7 @@ package enum AdminCommand: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether the caller needs all permissions on the root znode.
+    /// Whether the caller must be an administrator.
     package var needsAuthorization: Bool { self == .snapshot || takesBody }
 
     /// Whether the answer contains session ids, which only administrators may see.

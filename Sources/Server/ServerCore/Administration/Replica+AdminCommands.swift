@@ -24,13 +24,17 @@ extension Replica {
         }
         if command.showsSessions {
             let names = SessionNames(secret: isAdministrator ? nil : seed)
-            return AdminAnswer(
-                report.clientFields(command, names) + (isAdministrator ? [] : [SessionNames.note]))
+            let seesAll = isAdministrator || !settings.access.reservesAdministration
+            var visibility = Visibility(of: self, for: identities)
+            let fields = report.clientFields(command, names) {
+                seesAll || visibility.path($0) == $0
+            }
+            return AdminAnswer(fields + (isAdministrator ? [] : [SessionNames.note]))
         }
         switch command {
         case .ruok, .restore, .snapshot: return AdminAnswer()
         case .setTraceMask: return setTraceMask(parameters["traceMask"])
-        case .shedConnections: return shedConnections(parameters["percentage"])
+        case .shedConnections: return shedConnections(parameters["percentage"], identities)
         case .leader: return report.leaderAnswer
         case .connectionStatReset:
             for connection in clients.unordered { connection.statistics.reset() }
@@ -54,7 +58,7 @@ extension Replica {
     ///
     /// Their sessions continue on the servers that they try next. So the clients of an ensemble
     /// spread over its servers again, for example after a restart.
-    private func shedConnections(_ text: String?) -> AdminAnswer {
+    private func shedConnections(_ text: String?, _ caller: [Identity]) -> AdminAnswer {
         guard let percentage = text.flatMap({ Int($0) }), (0...100).contains(percentage) else {
             return AdminAnswer(
                 error: "a body such as {\"percentage\": 25} is needed, with a number from 0 to 100",
@@ -66,7 +70,7 @@ extension Replica {
         // The remainder decides at random too: otherwise 10% of five clients would never be one.
         let count = (all.count * percentage + random.below(100)) / 100
         for connection in all.shuffled(using: &random).prefix(count) { close(connection, .shed) }
-        log(.info, "Disconnected \(count) of \(all.count) clients for an administrator")
+        log(.info, "Disconnected \(count) of \(all.count) clients for \(administrator(caller))")
         settle()
         return AdminAnswer([
             JSONValue.Field("connections_shed", .number(count)),

@@ -1,5 +1,6 @@
 import AviaryJute
-import AviaryRecords
+package import AviaryRecords
+import Configuration
 import Formats
 import Quorum
 import Storage
@@ -12,14 +13,21 @@ extension Replica {
     ///
     /// Returns nil if so, else the refusal.
     ///
-    /// `header`: `scheme credential`, as in an auth packet. The client needs all permissions on the
-    /// root znode.
+    /// `header`: `scheme credential`, as in an auth packet. A secured server accepts only a super user.
+    /// On others, the client needs all permissions on the root znode.
     package func authorize(header: String?, address: [UInt8], subject: String?) -> AdminAnswer? {
         guard let header else {
             return AdminAnswer(error: "Auth info is missing for the command", status: 401)
         }
         guard let held = credentials(header, address: address, subject: subject) else {
             return AdminAnswer(error: "Not authenticated", status: 401)
+        }
+        if settings.access.reservesAdministration {
+            guard !held.contains(where: { $0.scheme == "super" }) else { return nil }
+            return AdminAnswer(
+                error:
+                    "Not authorized: on a server with a super user, TLS or logins, only the super "
+                    + "user may do this. " + AdminConfiguration.administratorAdvice, status: 403)
         }
         let acl = tree.acl(of: .root)
         guard Replica.allRights.allSatisfy({ access.allows($0, acl: acl, credentials: held) })
@@ -29,7 +37,7 @@ extension Replica {
         return nil
     }
 
-    /// Whether the client has permissions on the root znode beyond those of `world:anyone`.
+    /// Whether `authorize` accepts the client even without the permissions of `world:anyone`.
     ///
     /// Session ids are only for administrators, also if the root znode is open to every client.
     package func isAdministrator(header: String?, address: [UInt8], subject: String?) -> Bool {
@@ -37,8 +45,17 @@ extension Replica {
         guard let held else { return false }
         let acl = tree.acl(of: .root).filter { $0.identity != .anyone }
         // An empty ACL would allow everything.
-        guard !acl.isEmpty else { return held.contains { $0.scheme == "super" } }
+        guard !acl.isEmpty, !settings.access.reservesAdministration else {
+            return held.contains { $0.scheme == "super" }
+        }
         return Replica.allRights.allSatisfy { access.allows($0, acl: acl, credentials: held) }
+    }
+
+    /// Names a caller in the log: `an administrator (ip:10.0.0.7, digest:super)`.
+    func administrator(_ identities: [Identity]) -> String {
+        let shown = identities.filter { $0.scheme != "super" }.map(access.shown)
+        let names = shown.map { "\($0.scheme):\($0.id)" }.joined(separator: ", ")
+        return "an administrator (\(AuditEntry.onOneLine(names)))"
     }
 
     private static let allRights: [Permissions] = [.read, .write, .create, .delete, .admin]
@@ -72,11 +89,13 @@ extension Replica {
     ///
     /// In an ensemble only the leader restores. The other servers get the data from the leader of
     /// the next election. If each server restored on its own, their histories could differ.
-    package func restore(_ image: RawSpan, _ now: Moment) -> AdminAnswer {
+    package func restore(_ image: RawSpan, for caller: [Identity] = [], _ now: Moment)
+        -> AdminAnswer
+    {
         self.now = now
         if let refusal = refusalOfRestore { return refusal }
         do throws(StorageError) {
-            return try restoreChecked(image)
+            return try restoreChecked(image, caller)
         } catch {
             metrics.add(.restoreErrorCount)
             return AdminAnswer(error: "\(error)", status: 500)
@@ -94,7 +113,9 @@ extension Replica {
         return nil
     }
 
-    private func restoreChecked(_ image: RawSpan) throws(StorageError) -> AdminAnswer {
+    private func restoreChecked(_ image: RawSpan, _ caller: [Identity]) throws(StorageError)
+        -> AdminAnswer
+    {
         // The snapshot is first loaded into a separate tree, so that an incomplete one does not
         // destroy the database.
         var trial = DatabaseLoader(DataTree(seed: seed))
@@ -115,7 +136,10 @@ extension Replica {
         guard zxid.counter < UInt32.max else {
             return AdminAnswer(error: "zxid \(zxid) is the last of its epoch", status: 500)
         }
-        log(.warning, "Restoring a snapshot of zxid \(restored): continuing at \(zxid)")
+        log(
+            .warning,
+            "Restoring a snapshot of zxid \(restored): continuing at \(zxid), "
+                + "for \(administrator(caller))")
         closeAllClients()
         abandonSnapshot()
         appendBatch()

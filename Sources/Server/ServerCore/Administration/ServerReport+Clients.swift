@@ -6,14 +6,16 @@ import Tree
 // The AdminServer's answers about clients: connections, sessions and watches.
 
 extension ServerReport {
-    /// Returns the answer to a command that shows sessions.
-    func clientFields(_ command: AdminCommand, _ names: SessionNames) -> [JSONValue.Field] {
+    /// Returns the answer to a command that shows sessions, with the paths that `shows` accepts.
+    func clientFields(_ command: AdminCommand, _ names: SessionNames, _ shows: (Path) -> Bool)
+        -> [JSONValue.Field]
+    {
         switch command {
         case .connections: connectionFields(names)
-        case .dump: dumpFields(names)
+        case .dump: dumpFields(names, shows)
         case .watches:
-            [JSONValue.Field("session_id_to_watched_paths", watchesByConnection(names))]
-        case .watchesByPath: [JSONValue.Field("path_to_session_ids", watchesByPath(names))]
+            [JSONValue.Field("session_id_to_watched_paths", watchesByConnection(names, shows))]
+        case .watchesByPath: [JSONValue.Field("path_to_session_ids", watchesByPath(names, shows))]
         default: []
         }
     }
@@ -64,7 +66,7 @@ extension ServerReport {
         ]
     }
 
-    private func dumpFields(_ names: SessionNames) -> [JSONValue.Field] {
+    private func dumpFields(_ names: SessionNames, _ shows: (Path) -> Bool) -> [JSONValue.Field] {
         let sets = isPrimary ? sessions.tracker.expirySets : []
         return [
             JSONValue.Field(
@@ -81,7 +83,10 @@ extension ServerReport {
                     tree.ephemeralOwners.map { owner in
                         JSONValue.Field(
                             "\(names.number(owner))",
-                            .list(tree.ephemerals(of: owner).map { .string($0.description) }))
+                            .list(
+                                tree.ephemerals(of: owner).filter(shows).map {
+                                    .string($0.description)
+                                }))
                     })),
         ]
     }
@@ -99,17 +104,18 @@ extension ServerReport {
         names.number(clients[ConnectionID(watcher.rawValue)]?.session ?? .none)
     }
 
-    private func watchesByConnection(_ names: SessionNames) -> JSONValue {
+    private func watchesByConnection(_ names: SessionNames, _ shows: (Path) -> Bool) -> JSONValue {
         .object(
             watches.pathsByWatcher.map { watcher, paths in
                 JSONValue.Field(
-                    "\(session(watcher, names))", .list(paths.map { .string($0.description) }))
+                    "\(session(watcher, names))",
+                    .list(paths.filter(shows).map { .string($0.description) }))
             })
     }
 
-    private func watchesByPath(_ names: SessionNames) -> JSONValue {
+    private func watchesByPath(_ names: SessionNames, _ shows: (Path) -> Bool) -> JSONValue {
         .object(
-            watches.watchersByPath.map { path, watchers in
+            watches.watchersByPath.filter { shows($0.0) }.map { path, watchers in
                 JSONValue.Field(
                     path.description, .list(watchers.map { .number(session($0, names)) }))
             })

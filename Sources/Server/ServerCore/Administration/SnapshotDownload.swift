@@ -40,7 +40,9 @@ package final class SnapshotDownload {
 
 extension Replica {
     /// Begins a snapshot of this moment.
-    package func beginDownload(_ now: Moment) throws(SnapshotRefusal) -> SnapshotDownload {
+    package func beginDownload(for caller: [Identity] = [], _ now: Moment) throws(SnapshotRefusal)
+        -> SnapshotDownload
+    {
         self.now = now
         guard hasService, !isReadOnly else { throw SnapshotRefusal(answer: .notServing) }
         var header = JuteWriter(capacity: 1024)
@@ -48,7 +50,7 @@ extension Replica {
         // A snapshot in the background is older than this one, and no other begins before its end.
         abandonSnapshot()
         disk.rollLog()
-        log(.info, "Snapshotting: \(lastZxid) for an administrator")
+        log(.info, "Snapshotting: \(lastZxid) for \(administrator(caller))")
         let answer = SnapshotAnswer(
             zxid: lastZxid, trailer: database.snapshotTrailer, slices: [header.copyBytes()])
         return SnapshotDownload(FrozenTree(tree), answer)

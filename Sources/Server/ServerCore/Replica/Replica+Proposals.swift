@@ -37,6 +37,9 @@ extension Replica {
             body = .error(error)
             isEarlyError = true
         }
+        if case .reconfig = body {
+            log(.info, "Proposing the reconfig \(zxid) for \(administrator(credentials))")
+        }
         if let exceeded = preparation.exceededQuota { noteExceeded(exceeded) }
         let header = TransactionHeader(
             session: session, cxid: xid, zxid: zxid, time: context.time,

@@ -159,7 +159,7 @@ final class AdminResponder: HTTPResponder {
                 host.replica.metrics.add(.insecureAdminCount)
             }
             let isAdministrator = command.dependsOnCaller && isAdministrator(request)
-            let identities = command == .top ? identities(of: request) : []
+            let identities = identities(of: request)
             let parameters =
                 command.takesBody
                 ? AdminCommand.parameters(ofBody: String(buffer: request.body)) ?? [:]
@@ -172,7 +172,7 @@ final class AdminResponder: HTTPResponder {
         }
     }
 
-    /// Returns nil if the client has all permissions on the root znode, else the refusal.
+    /// Returns nil if the client is an administrator, else the refusal.
     private func authorize(_ request: HTTPRequest) -> AdminAnswer? {
         host.value.replica.authorize(
             header: request.headers.first(name: "Authorization"), address: address(of: request),
@@ -208,7 +208,8 @@ final class AdminResponder: HTTPResponder {
             return .answer(refusal, AdminCommand.snapshot.name)
         }
         do throws(SnapshotRefusal) {
-            let image = host.value.complete(try replica.beginDownload(now))
+            let image = host.value.complete(
+                try replica.beginDownload(for: identities(of: request), now))
             return .snapshot(image, isStreaming: request.query["streaming"] != "false")
         } catch {
             return .answer(error.answer, AdminCommand.snapshot.name)
@@ -223,7 +224,8 @@ final class AdminResponder: HTTPResponder {
             countRestore(refusal)
             return .answer(refusal, name)
         }
-        let answer = replica.restore(request.body.readableBytesSpan, now)
+        let answer = replica.restore(
+            request.body.readableBytesSpan, for: identities(of: request), now)
         replica.metrics.record(
             .restoreTime, Clock.now().monotonicMilliseconds - now.monotonicMilliseconds)
         return .answer(answer, name)

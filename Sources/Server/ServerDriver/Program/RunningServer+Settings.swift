@@ -49,6 +49,7 @@ extension RunningServer {
         settings.localSessionsUpgradingEnabled = configuration.localSessionsUpgradingEnabled
         settings.readOnlyModeEnabled = configuration.readOnlyModeEnabled
         settings.access = AccessSettings(configuration.access, users: files.logins)
+        settings.access.reservesAdministration = configuration.reservesAdministration
         settings.access.acceptsKerberos = files.kerberos.clients != nil
         if clientTLS != nil { settings.access.providers.insert(.x509) }
         settings.snapshotTransactionCount = configuration.snapshotTransactionCount
