@@ -5,6 +5,7 @@ internal import Configuration
 import Formats
 import Messages
 internal import Storage
+import SystemCalls
 
 extension EnsembleImport {
     /// Makes a spec from zoo.cfg files, or from directories that contain one each.
@@ -70,16 +71,24 @@ private struct ConfigurationReader {
         }
         file.id = try id(configuration.dataDirectory)
         // The last entry counts, and zoo.cfg takes precedence.
-        file.configuration.entries.insert(contentsOf: loginSettings, at: 0)
+        file.configuration.entries.insert(contentsOf: loginSettings(&notes), at: 0)
         return file
     }
 
-    /// The settings for logins in the scripts beside the zoo.cfg, where Apache ZooKeeper needs them.
-    private var loginSettings: [PropertiesFile.Entry] {
-        var environment = ServerEnvironment()
+    /// Returns the settings for logins in the scripts beside the zoo.cfg, where Apache ZooKeeper needs them.
+    private func loginSettings(_ notes: inout [Message]) -> [PropertiesFile.Entry] {
+        // The options of this process are not those of the server.
+        let cleared = ServerEnvironment.optionNames.map { $0 + "=" }
+        var environment = ServerEnvironment(entries: cleared + ProcessEnvironment.entries)
         for name in ServerEnvironment.scripts {
-            guard let script = try? text(of: "\(folder)/\(name)") else { continue }
-            _ = environment.source(script, file: name)
+            let file = Files.absolute("\(folder)/\(name)")
+            guard let script = try? text(of: file) else { continue }
+            for problem in environment.source(script, file: file) where problem.severity == .error {
+                let note =
+                    "\(file) needs a shell from line \(problem.line ?? 1) on, and may set logins or TLS "
+                    + "there. Add these settings to the spec, under config"
+                notes.append(Message(note))
+            }
         }
         return environment.loginSettings
     }

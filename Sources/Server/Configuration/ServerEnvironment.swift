@@ -33,28 +33,31 @@ package struct ServerEnvironment: Equatable, Sendable {
         keptName,
     ]
 
-    /// The other variables that are read, or that may occur in the values of those.
-    private static let namesRead = optionNames + ["HOME", "USER", "ZOO_DATADIR_AUTOCREATE_DISABLE"]
-
     /// The file in which Apache's scripts keep the process id; nil for the one in the data directory.
     package var pidFile: String? { variables["ZOOPIDFILE"].flatMap { $0.isEmpty ? nil : $0 } }
 
     /// Properties that every Java process has, such as `user.home`.
     package var facts: [String: String] = [:]
     private var variables: [String: String] = [:]
+    /// The variables that the unread lines of a script may have set.
+    private var unknown: Set<String> = []
 
     /// Creates an environment with only these flags.
     package init(javaFlags: String = "") {
-        self.init { $0 == ServerEnvironment.keptName ? javaFlags : nil }
+        self.init(variables: [ServerEnvironment.keptName: javaFlags])
+    }
+
+    /// Reads an environment whose variables have the form `NAME=VALUE`.
+    package init(entries: [String]) {
+        let pairs = entries.map { entry in
+            (String(entry.prefix { $0 != "=" }), String(entry.drop { $0 != "=" }.dropFirst()))
+        }
+        self.init(variables: Dictionary(pairs) { first, _ in first })
     }
 
     /// Reads an environment.
-    ///
-    /// `value` returns the value of a variable.
-    package init(_ value: (String) -> String?) {
-        for name in ServerEnvironment.namesRead + ServerEnvironment.namesWithoutEffect {
-            variables[name] = value(name) ?? ""
-        }
+    package init(variables: [String: String]) {
+        self.variables = variables
         read()
     }
 
@@ -86,23 +89,50 @@ package struct ServerEnvironment: Equatable, Sendable {
     /// in order.
     package static let scripts = ["zookeeper-env.sh", "java.env"]
 
-    /// Applies the assignments of such a script.
+    /// Whether a takeover has kept the options that a shell has made of these scripts.
+    package var hasKeptOptions: Bool { !options(in: ServerEnvironment.keptName).isEmpty }
+
+    /// Applies the assignments of such a script; `file` is its path.
     ///
-    /// - Returns: a warning for the first line that is not an assignment, because the rest has no
-    ///   effect.
+    /// - Returns: a problem for the first line that is not an assignment, because the rest has no
+    ///   effect. It is an error if the rest may set logins or TLS.
     package mutating func source(_ text: String, file: String) -> [ConfigurationProblem] {
-        let script = ShellAssignments(text, values: variables)
-        variables = script.values
+        var known = variables.filter { !unknown.contains($0.key) }
+        known["ZOOCFGDIR"] = file.lastIndex(of: "/").map { String(file[..<$0]) } ?? "."
+        for (name, fact) in ["HOSTNAME": "host.name", "PWD": "user.dir", "HOME": "user.home"] {
+            known[name] = known[name] ?? facts[fact]
+        }
+        let script = ShellAssignments(text, values: known, unknown: unknown)
+        let folder = variables["ZOOCFGDIR"]
+        variables = script.values.merging(variables.filter { unknown.contains($0.key) }) { new, _ in
+            new
+        }
+        // The log names the variables that the user has set.
+        if variables["ZOOCFGDIR"] == known["ZOOCFGDIR"] { variables["ZOOCFGDIR"] = folder }
         read()
-        guard let line = script.unreadLine else { return [] }
-        return [
-            ConfigurationProblem(
-                .warning,
-                "this is not a simple assignment, and no shell runs here: from this line on, "
-                    + "nothing has an effect. Write options as in "
-                    + "SERVER_JVMFLAGS=\"-Djute.maxbuffer=8388608\"",
-                file: file, line: line)
-        ]
+        guard let (line, rest) = script.unread else { return [] }
+        let cause = "this is not a simple assignment, and no shell runs here: from this line on, "
+        let unread = UnreadScript(rest, values: script.values, unknown: unknown)
+        unknown.formUnion(unread.assigned)
+        guard let loss = loss(in: unread) else {
+            let advice = "Write options as in SERVER_JVMFLAGS=\"-Djute.maxbuffer=8388608\""
+            let message = cause + "nothing has an effect. " + advice
+            return [ConfigurationProblem(.warning, message, file: file, line: line)]
+        }
+        let message =
+            cause + "the file may set logins or TLS (\(loss)), and the server does not start "
+            + "without them. Replace these lines by plain assignments, such as "
+            + "SERVER_JVMFLAGS=\"$SERVER_JVMFLAGS -Dname=value\""
+        return [ConfigurationProblem(.error, message, file: file, line: line)]
+    }
+
+    /// Returns how the server could lose logins or TLS with a script; nil if it cannot.
+    private func loss(in script: UnreadScript) -> String? {
+        // The options of a takeover win over those of every script.
+        let kept = JavaOptions.properties(options(in: ServerEnvironment.keptName))
+        let lost = script.properties.subtracting(kept.keys).sorted()
+        guard lost.isEmpty else { return lost.map { "-D\($0)" }.joined(separator: ", ") }
+        return script.hasUnknownOptions && !hasKeptOptions ? "by another file or a command" : nil
     }
 
     /// Returns the properties that a Java process would have with this zoo.cfg.

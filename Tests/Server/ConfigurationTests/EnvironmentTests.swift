@@ -8,7 +8,7 @@ private func parse(
 ) -> (ServerConfiguration, [String]) {
     let (configuration, problems) = ServerConfiguration.parse(
         "dataDir=/d\n" + lines, file: "zoo.cfg",
-        environment: ServerEnvironment { variables[$0] })
+        environment: ServerEnvironment(variables: variables))
     return (configuration, problems.map(\.description))
 }
 

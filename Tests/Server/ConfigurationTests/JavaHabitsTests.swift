@@ -35,12 +35,10 @@ func `hexadecimal and octal numbers are read for the keys that Java decodes`(
     ("JVMFLAGS=-Xmx1g", 0xfffff),
 ])
 func `assignments in java dot env are applied`(_ script: String, _ size: Int) {
-    var environment = ServerEnvironment {
-        [
-            "JVMFLAGS": script.contains("SERVER") ? "" : "-Djute.maxbuffer=5",
-            "SERVER_JVMFLAGS": script.contains("SERVER") ? "-Djute.maxbuffer=5" : "",
-        ][$0]
-    }
+    var environment = ServerEnvironment(variables: [
+        "JVMFLAGS": script.contains("SERVER") ? "" : "-Djute.maxbuffer=5",
+        "SERVER_JVMFLAGS": script.contains("SERVER") ? "-Djute.maxbuffer=5" : "",
+    ])
     environment.isExplained = true
     #expect(environment.source(script, file: "java.env") == [])
     let (configuration, problems) = ServerConfiguration.parse(
@@ -50,7 +48,7 @@ func `assignments in java dot env are applied`(_ script: String, _ size: Int) {
 
 @Test(arguments: [
     "if true; then\nJVMFLAGS=-Djute.maxbuffer=9\nfi", "JVMFLAGS=\"$(cat /x)\"", "JVMFLAGS=`cat /x`",
-    "JVMFLAGS=\"$UNKNOWN\"", "JVMFLAGS=\"-Djute.maxbuffer=9", "java -version",
+    "JVMFLAGS=\"$1\"", "JVMFLAGS=\"-Djute.maxbuffer=9", "java -version",
 ])
 func `an assignment that needs a shell is reported with its line`(_ script: String) {
     var environment = ServerEnvironment()

@@ -1,6 +1,7 @@
 // The settings that a running server has besides its zoo.cfg, and how its successor gets them.
 
 internal import Configuration
+import ServerDriver
 import ServerHosts
 internal import Storage
 
@@ -21,11 +22,13 @@ extension ProcessImage {
 
     /// Returns its variables, after the scripts beside its zoo.cfg have changed them.
     func sourced(beside configuration: String) -> ServerEnvironment {
-        var result = ServerEnvironment { value($0) }
+        var result = ServerEnvironment(entries: environment)
+        result.facts = ServerProgram.facts.merging(["user.dir": directory]) { $1 }
         let file = path(configuration)
         let folder = file[..<(file.lastIndex(of: "/") ?? file.startIndex)]
         for name in ServerEnvironment.scripts {
-            if let script = text(of: "\(folder)/\(name)") { _ = result.source(script, file: name) }
+            let place = "\(folder)/\(name)"
+            if let script = text(of: place) { _ = result.source(script, file: place) }
         }
         return result
     }

@@ -35,9 +35,12 @@ enum SettingsSource {
             }
             guard let path = plan.startedConfiguration else { return SettingsVerdict() }
             for file in plan.files { files.add(file.text, at: file.path) }
-            let environment = ServerEnvironment { plan.variables[$0] ?? variables[$0] }
+            var all = variables.merging(plan.variables) { $1 }
+            all["HOSTNAME"] = all["HOSTNAME"] ?? hostName
+            // The old image sets these, so they need no note.
+            for name in ServerEnvironment(variables: all).withoutEffect { all[name] = nil }
             let (refusal, notes) = ServerProgram.verdict(
-                on: path, in: files, javaFlags: JavaWords.variable(of: environment.javaFlags))
+                on: path, in: files, variables: all)
             return SettingsVerdict(refusal: refusal, notes: notes)
         }
     }

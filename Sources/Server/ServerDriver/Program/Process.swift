@@ -28,7 +28,7 @@ enum ServerProcess {
 
     /// Returns the settings in the environment variables.
     static func serverEnvironment() -> ServerEnvironment {
-        var result = ServerEnvironment { ProcessEnvironment[$0] }
+        var result = ServerEnvironment(entries: ProcessEnvironment.entries)
         for fact in environment() where fact.value != "<NA>" { result.facts[fact.key] = fact.value }
         return result
     }

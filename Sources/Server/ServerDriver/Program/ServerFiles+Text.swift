@@ -34,8 +34,13 @@ extension ServerFiles {
                 guard let text = try content(of: file, in: fileSystem) else { continue }
                 problems += environment.source(text, file: file)
             } catch {
+                let message =
+                    "\(error.message). The file may set logins or TLS: let the server read it, or "
+                    + "remove it"
                 problems.append(
-                    ConfigurationProblem(.warning, error.message, file: file, line: nil))
+                    ConfigurationProblem(
+                        environment.hasKeptOptions ? .warning : .error, message, file: file,
+                        line: nil))
             }
         }
         return problems

@@ -85,24 +85,31 @@ package enum ServerProgram {
 
     /// Returns why a server would not start from this zoo.cfg, or else its settings without effect.
     ///
-    /// `javaFlags` are the options in its environment; nil for those of this process.
+    /// `javaFlags` are the options in its environment; nil for those of this process. `variables` are
+    /// its whole environment, in place of both.
     package static func verdict(
         on configurationPath: String, in fileSystem: any FileSystem = POSIXFileSystem(),
-        javaFlags: String? = nil
+        javaFlags: String? = nil, variables: [String: String]? = nil
     ) -> (refusal: String?, notes: [String]) {
         let read = ServerFiles.read(
             configurationPath, in: fileSystem,
-            environment: javaFlags.map { ServerEnvironment(javaFlags: $0) }
+            environment: variables.map { ServerEnvironment(variables: $0) }
+                ?? javaFlags.map { ServerEnvironment(javaFlags: $0) }
                 ?? ServerProcess.serverEnvironment())
         switch read {
         case .success(let files):
             do { try files.checkKerberos(in: fileSystem) } catch { return (error.description, []) }
-            return (nil, files.warnings.map(\.description))
+            return (
+                nil, files.warnings.map(\.description) + files.configuration.administrationNotes
+            )
         case .failure(let problems):
             let errors = problems.all.filter { $0.severity == .error }
             return (errors.map(\.description).joined(separator: "\n"), [])
         }
     }
+
+    /// The properties that every Java process of this machine has, such as `host.name`.
+    package static var facts: [String: String] { ServerProcess.serverEnvironment().facts }
 
     /// Reports why a start has failed, in the same place and format as a server.
     package static func complain(_ line: String, of name: String, _ log: LogOptions) {
