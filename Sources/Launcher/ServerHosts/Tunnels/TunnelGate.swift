@@ -7,7 +7,7 @@ import SystemCalls
 /// administrator's password, and no byte of another request reaches the server.
 struct TunnelGate {
     private static let headSizeMax = 64 << 10
-    /// A browser loads the page before it can sign in. The page has no data.
+    /// The request for the page, which has no data, and which a browser loads before it can sign in.
     private static let pageRequest = Array("GET /console HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8)
 
     /// The answer to a request without the password.
