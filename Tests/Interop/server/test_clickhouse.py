@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from kazoo.exceptions import NoAuthError
+from kazoo.security import READ_ACL_UNSAFE
 
 from harness import places, trees
 from harness.clickhouse import Bucket, ClickHouse, QueryError
@@ -181,6 +182,20 @@ def test_the_extensions_work_below_a_root(server, clickhouse, kazoo):
     assert sorted(client.get_children("/")) == ["tenant", "zookeeper"]
 
 
+def test_dropping_a_large_queue_below_a_read_only_root_leaves_no_znode(server, clickhouse, bucket, kazoo):
+    client, path = kazoo(server.address), "/clickhouse/s3queue/events"
+    client.create("/clickhouse")
+    client.set_acls("/", READ_ACL_UNSAFE)
+    sql = clickhouse(server.address, operation_timeout_ms=30000)
+    sql(f"CREATE TABLE queue (k UInt64) ENGINE = S3Queue('{bucket.url}/*.csv', 'dummy', 'dummy', 'CSV') SETTINGS mode = 'unordered', "
+        f"keeper_path = '{path}', tracked_files_limit = 100000")
+    # These paths are too long for one transaction.
+    for each in [client.create_async(f"{path}/processed/{number:01000}") for number in range(2500)]:
+        each.get()
+    sql("DROP TABLE queue SYNC")
+    assert not client.exists(path)
+
+
 def test_one_thread_reads_a_map_of_30000_rows(server, clickhouse, kazoo):
     sql = clickhouse(server.address, operation_timeout_ms=30000)
     sql(MAP)
@@ -194,7 +209,7 @@ def test_one_thread_reads_a_map_of_30000_rows(server, clickhouse, kazoo):
     assert sql.events("ZooKeeperInit") == 1
 
 
-@pytest.mark.parametrize("megabytes, message", [(2, "error: Bad arguments"), (20, "exceeds limit")], ids=["jute.maxbuffer", "max_request_size"])
+@pytest.mark.parametrize("megabytes, message", [(2, "error: Bad arguments"), (70, "exceeds limit")], ids=["jute.maxbuffer", "max_request_size"])
 def test_an_insert_above_a_limit_fails_and_the_session_stays(server, clickhouse, megabytes, message):
     sql = clickhouse(server.address)
     use_map(sql, 10)

@@ -18,7 +18,7 @@ END = struct.pack(">i?i", -1, True, -1)
 NO_NODE, NO_AUTH, BAD_VERSION, NODE_EXISTS, NOT_EMPTY, BAD_ARGUMENTS = -101, -102, -103, -110, -111, -8
 
 
-def keeper(server, flags=b"\xff\x72"):
+def keeper(server, flags=b"\xf7\x72"):
     session = server.session(io_timeout=60)
     assert trees.get(session, FLAGS)[0] == flags
     return session
@@ -62,7 +62,7 @@ def errors(session, *requests):
 def test_the_dialect_belongs_to_a_connection(make_server):
     server = make_server(**{"aviary.zone": "north"}).start().wait_serving()
     session, other = keeper(server), server.session()
-    assert [trees.get(session, f"/keeper/{each}")[0] for each in ("availability_zone", "max_request_size")] == [b"north", b"16777216"]
+    assert [trees.get(session, f"/keeper/{each}")[0] for each in ("availability_zone", "max_request_size")] == [b"north", b"67108864"]
     assert trees.children(session, "/") == trees.children(other, "/") == ["zookeeper"]
     assert errors(other, flagged(w.GET_DATA, FLAGS), multi(create("/a")), create("/a")) == [NO_NODE, -5, -6]
     # A copy of Keeper's tree has such a znode.
@@ -126,6 +126,25 @@ def test_audit_history_and_quotas_see_what_extended_writes_do(make_server, aviar
     assert [session.call(*each).err for each in steps] == [0] * 6 + [-125, 0, 0]
 
 
+def test_create_if_not_exists_needs_no_permission_for_a_znode_that_exists(server):
+    session = keeper(server)
+    trees.create(session, "/clickhouse", b"old")
+    assert session.call(w.SET_ACL, w.Out().string("/").acl([(1, "world", "anyone")]).int(-1).bytes()).err == 0
+    session.call(*multi(create("/clickhouse"), create("/clickhouse/tables")))
+    assert trees.children(session, "/clickhouse") == ["tables"] and trees.get(session, "/clickhouse")[0] == b"old"
+    assert errors(session, create("/clickhouse"), create("/other"), create("/clickhouse", code=w.CREATE)) == [0, NO_AUTH, NO_AUTH]
+
+
+def test_one_read_loads_a_long_queue_also_between_writes(server):
+    session, entry = keeper(server), "/" + "q" * 102
+    trees.create(session, entry, bytes(400))
+    one = result(w.GET_DATA, session.call(*flagged(w.GET_DATA, entry)).body)
+    for request in (create("/a"), multi(*[flagged(w.GET_DATA, entry)] * 150_000, code=w.MULTI_READ), create("/b")):
+        session.send(*request)
+    replies = [session.read_reply() for _ in range(3)]
+    assert [each.err for each in replies] == [0] * 3 and replies[1].body.count(one) == 150_000
+
+
 def test_a_multi_removes_a_subtree_again_after_it_has_created_it_again(server):
     session = keeper(server)
     trees.create(session, "/a")
@@ -141,8 +160,8 @@ def test_large_requests_are_served_or_refused_and_the_session_stays(server):
     missing = flagged(w.GET_DATA, "/" + "m" * 50)
     assert session.call(*multi(*[missing] * 30_000, code=w.MULTI_READ)).body == result(w.GET_DATA, error=NO_NODE) * 30_000 + END
     assert session.call(*multi(create("/w", bytes(2_000_000)), create("/x"))).body == failures(BAD_ARGUMENTS, -2)
-    assert errors(session, create("/w", bytes(2_000_000)), multi(*[missing] * 270_000, code=w.MULTI_READ),
-                  multi(*[flagged(w.GET_DATA, "/large")] * 70, code=w.MULTI_READ), create("/w")) == [BAD_ARGUMENTS] * 3 + [0]
+    assert errors(session, create("/w", bytes(2_000_000)), multi(*[flagged(w.GET_DATA, "/" + "m" * 1000)] * 67_000, code=w.MULTI_READ),
+                  multi(*[flagged(w.GET_DATA, "/large")] * 270, code=w.MULTI_READ), create("/w")) == [BAD_ARGUMENTS] * 3 + [0]
     assert errors(session, create("/w"), *[multi(*[flagged(w.GET_DATA, "/large")] * 20, code=w.MULTI_READ)] * 4) == [0] * 5
     assert errors(session, *(create(f"/w/{number}{'n' * 100_000}") for number in range(25)), numbered(REMOVE_RECURSIVE, "/w", 99)) == (
         [0] * 25 + [NOT_EMPTY])

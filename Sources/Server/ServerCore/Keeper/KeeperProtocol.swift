@@ -53,8 +53,11 @@ enum Dialect {
 
 /// The features that a server announces, by the number of their bit.
 enum KeeperFlag: Int, CaseIterable {
-    case filteredList, multiRead, checkNotExists, createIfNotExists, removeRecursive
-    case multiWatches, checkStat, persistentWatches
+    case filteredList, multiRead, checkNotExists, createIfNotExists
+    // Bit 4 is `removeRecursive`. With it, ClickHouse drops an S3Queue of any size in one transaction,
+    // and ignores the error if that is too large. Without it, ClickHouse deletes in batches.
+    case multiWatches = 5
+    case checkStat, persistentWatches
     case tryRemove = 9
     case listWithData, listRecursive
     case maxRequestSize = 14
@@ -66,7 +69,7 @@ enum KeeperFlag: Int, CaseIterable {
     /// ClickHouse stops a refreshable view if the server lacks `multiRead` or `createIfNotExists`. So
     /// the server announces these two flags under every leader.
     static func data(withExtendedWrites: Bool) -> [UInt8] {
-        let ofLeader: [KeeperFlag] = [.checkNotExists, .removeRecursive, .checkStat, .tryRemove]
+        let ofLeader: [KeeperFlag] = [.checkNotExists, .checkStat, .tryRemove]
         var bytes: [UInt8] = [0, 0]
         for flag in allCases where withExtendedWrites || !ofLeader.contains(flag) {
             bytes[flag.rawValue / 8] |= 0x80 >> UInt8(flag.rawValue % 8)
@@ -79,8 +82,10 @@ enum KeeperFlag: Int, CaseIterable {
 ///
 /// A read sees one state of the tree, so all other work waits for it.
 enum KeeperLimits {
-    static let requestSize = 16 << 20
-    static let replySize = Connection.outputMax
+    /// What an operator can do about a read beyond the limits.
+    static let remedy =
+        "For a KeeperMap, lower max_block_size. For a long replication queue, set "
+        + "aviary.keeperExtensions=false until it is shorter"
     /// The znodes that the lists of one request may look at.
     static let visits = 2_000_000
 }

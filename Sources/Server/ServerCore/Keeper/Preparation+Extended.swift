@@ -12,7 +12,9 @@ extension Preparation {
         switch write {
         case .createIfNotExists(let create):
             do throws(ErrorCode) { return try prepareCreate(create, context) } catch {
-                guard error == .nodeExists else { throw error }
+                // ClickHouse sends this for all ancestors, also where it may create nothing.
+                let exists = pending.znode(write.path, in: context.tree) != nil
+                guard error == .nodeExists || error == .noAuth && exists else { throw error }
             }
         case .tryRemove(let path, let version):
             do throws(ErrorCode) { return try prepareDelete(path, version, context) } catch {
@@ -38,7 +40,6 @@ extension Preparation {
     /// Returns the deletes of a subtree, children first.
     ///
     /// A subtree beyond the client's limit or the `room` of the transaction counts as not empty.
-    /// ClickHouse then deletes it piece by piece.
     mutating func prepareRemoval(of root: Path, limit: Int, room: inout Int, _ context: Context)
         throws(ErrorCode) -> [TransactionBody]
     {

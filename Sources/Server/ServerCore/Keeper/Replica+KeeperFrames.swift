@@ -5,7 +5,10 @@ import AviaryRecords
 
 extension Replica {
     /// The most bytes of a multiRead in Keeper's dialect.
-    var keeperRequestSizeMax: Int { max(KeeperLimits.requestSize, settings.requestSizeMax) }
+    var keeperRequestSizeMax: Int { max(keeperReplySizeMax / 4, settings.requestSizeMax) }
+
+    /// The most bytes of its reply: a replica of ClickHouse reads its whole queue at once.
+    var keeperReplySizeMax: Int { max(Connection.outputMax, settings.outputMaxOfAll) }
 
     /// Returns the true length of a handshake: ClickHouse does not count the flags after its version.
     func handshakeLength(_ length: Int, _ reader: borrowing JuteReader, _ connection: Connection)
@@ -43,7 +46,8 @@ extension Replica {
     func logRefusal(of size: Int, _ type: OpCode, _ connection: Connection) {
         let limit =
             type == .multiRead
-            ? "\(keeperRequestSizeMax)" : "\(settings.requestSizeMax) (jute.maxbuffer)"
+            ? "\(keeperRequestSizeMax). \(KeeperLimits.remedy)"
+            : "\(settings.requestSizeMax) (jute.maxbuffer)"
         log(.warning, "request size", of: connection.address) {
             "Refusing a request of /\($0) with \(size) bytes: the limit is \(limit)"
         }

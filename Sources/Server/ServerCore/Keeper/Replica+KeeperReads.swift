@@ -98,11 +98,11 @@ extension Replica {
     }
 
     private func requireLimits(_ connection: Connection, _ visits: Int) throws(ErrorCode) {
-        guard connection.output.count > KeeperLimits.replySize || visits > KeeperLimits.visits
+        guard connection.output.count > keeperReplySizeMax || visits > KeeperLimits.visits
         else { return }
         log(.warning, "reply size", of: connection.address) {
-            "Refusing a read of /\($0): its reply would exceed \(KeeperLimits.replySize) bytes or "
-                + "\(KeeperLimits.visits) listed znodes. For a KeeperMap, lower max_block_size"
+            "Refusing a read of /\($0): its reply would exceed \(keeperReplySizeMax) bytes or "
+                + "\(KeeperLimits.visits) listed znodes. \(KeeperLimits.remedy)"
         }
         throw .badArguments
     }

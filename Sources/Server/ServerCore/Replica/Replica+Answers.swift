@@ -11,7 +11,8 @@ extension Replica {
         catchUp(connection)
         while connection.state == .established, let head = connection.outstanding.first {
             let isOverfull =
-                connection.output.count > Connection.outputMax
+                connection.output.count
+                > (connection.dialect == .keeper ? keeperReplySizeMax : Connection.outputMax)
                 || output.byteCount > settings.outputMaxOfAll && connection.owesEnough
             if isOverfull { return closeOverfull(connection) }
             switch head.kind {

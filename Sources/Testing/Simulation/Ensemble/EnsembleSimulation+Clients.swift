@@ -260,7 +260,7 @@ extension EnsembleSimulation {
             if header.error == .noNode, clients[number].ephemeral == path {
                 fail("client \(number) has lost \(path), but its session has not ended")
             }
-        case .flags: clients[number].hasAllFlags = (try? reader.readBuffer())?.first == 0xff
+        case .flags: clients[number].hasAllFlags = (try? reader.readBuffer())?.first == 0xf7
         case .list: receivedList(number, body)
         case .reconfigure: count("reconfig \(header.error.rawValue)")
         case .handOver: count("hand-over \(header.error.rawValue)")
