@@ -25,7 +25,9 @@ extension Doctor {
                 refusal.isAboutHost && !facts.areAddressesKnown ? .warning : .error,
                 server: ids.count == 1 ? ids[0] : nil,
                 "\(named(ids)): other servers refuse \(refusal.file): \(refusal.reason)",
-                remedy: editSpec("\(task), with the server's host, and its CA in \(trust)"))
+                remedy: editSpec(
+                    "\(task), with the server's host and within the constraints of its CA, "
+                        + "and that CA in \(trust)"))
         }
     }
 

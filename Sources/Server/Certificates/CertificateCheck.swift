@@ -1,7 +1,6 @@
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
-import SwiftASN1
 import X509
 
 /// Verifies the certificate of the other side of a connection, in place of the TLS library.
@@ -19,7 +18,8 @@ struct CertificateCheck: Sendable {
     func run(_ shown: [NIOSSLCertificate], _ answer: EventLoopPromise<NIOSSLVerificationResult>) {
         refusal.noteCheck()
         answer.completeWithTask {
-            var reason = await trust.refusal(of: shown, as: purpose, now: TLSIdentity.now)
+            var reason = await trust.refusal(
+                of: shown, as: purpose, checksHost: host != nil, now: TLSIdentity.now)
             if reason == nil, let host { reason = await host.refusal(of: shown) }
             guard let reason else { return .certificateVerified }
             refusal.note(reason)
@@ -61,8 +61,7 @@ struct HostCheck: Sendable {
 
     /// Returns why the first of these certificates is refused; nil if it is for the right host.
     func refusal(of shown: [NIOSSLCertificate]) async -> String? {
-        guard let bytes = try? shown.first?.toDERBytes(),
-            let certificate = try? Certificate(derEncoded: bytes)
+        guard let certificate = try? shown.first.map(ChainCertificate.init)?.certificate
         else { return "the names in its certificate cannot be read" }
         let names = CertificateNames(certificate)
         if let address, names.addresses.contains(address.rawBytes) { return nil }

@@ -1,6 +1,5 @@
 import AviaryRecords
 import NIOSSL
-import SwiftASN1
 import X509
 
 /// Decides whether the certificate of the other side is trusted.
@@ -17,25 +16,9 @@ struct CertificateTrust: Sendable {
     /// They come from unknown clients, and every order of them may be tried.
     static let intermediateCountMax = 5
 
-    /// A certificate that may have issued others.
-    private struct Issuer {
-        let certificate: Certificate
-        /// The same certificate in the TLS library, which knows its dates.
-        let original: NIOSSLCertificate
-
-        init?(_ original: NIOSSLCertificate) {
-            guard let bytes = try? original.toDERBytes(),
-                let certificate = try? Certificate(derEncoded: bytes)
-            else { return nil }
-            self.certificate = certificate
-            self.original = original
-        }
-    }
-
     /// All certificates of the trust store, as DER.
     private let trusted: Set<[UInt8]>
-    private let issuers: [Issuer]
-    private let store: CertificateStore
+    private let issuers: [ChainCertificate]
     /// Whether all certificates of the trust store can be read here.
     ///
     /// If not, the TLS library must decide, because it also knows keys of fewer than 2048 bits and
@@ -44,18 +27,17 @@ struct CertificateTrust: Sendable {
 
     init(_ trusted: [NIOSSLCertificate]) {
         self.trusted = Set(trusted.compactMap { try? $0.toDERBytes() })
-        self.issuers = trusted.compactMap { Issuer($0) }
-        self.store = CertificateStore(issuers.map(\.certificate))
+        self.issuers = trusted.compactMap { try? ChainCertificate($0) }
         self.isWhole = issuers.count == trusted.count
     }
 
     /// Returns why a certificate is refused; nil if it is trusted.
     ///
-    /// The certificate is the first of those shown.
+    /// The certificate is the first of those shown. The function is async to keep it off event loops.
     ///
     /// `now`: seconds since 1970.
     func refusal(
-        of shown: [NIOSSLCertificate], as purpose: Purpose, now: Int64
+        of shown: [NIOSSLCertificate], as purpose: Purpose, checksHost: Bool = true, now: Int64
     ) async -> String? {
         guard let first = shown.first, let bytes = try? first.toDERBytes() else {
             return "it shows no certificate"
@@ -67,9 +49,9 @@ struct CertificateTrust: Sendable {
             return "its certificate \(name) \(reason)"
         }
         if trusted.contains(bytes) { return nil }
-        let leaf: Certificate
+        let leaf: ChainCertificate
         do {
-            leaf = try Certificate(derEncoded: bytes)
+            leaf = try ChainCertificate(first)
         } catch {
             return "its certificate \(name) has a key or a form that is not supported: "
                 + LogText.short("\(error)")
@@ -78,51 +60,50 @@ struct CertificateTrust: Sendable {
             return "its certificate \(name) comes with a chain of \(shown.count) certificates; the "
                 + "limit is \(CertificateTrust.intermediateCountMax + 1)"
         }
-        let others = shown.dropFirst().compactMap { Issuer($0) }
-        var verifier = Verifier(rootCertificates: store) {
-            RFC5280Policy()
-            CertificateUsePolicy(purpose)
+        let others = shown.dropFirst().compactMap { try? ChainCertificate($0) }
+        let rules = ChainRules(purpose: purpose, checksHost: checksHost)
+        var reason: String?
+        var partial = [[leaf]]
+        while let chain = partial.popLast(), let last = chain.last {
+            func continues(_ issuer: ChainCertificate) -> Bool {
+                !chain.contains(where: issuer.repeats) && issuer.hasIssued(last)
+            }
+            for issuer in issuers where continues(issuer) {
+                let whole = chain + [issuer]
+                reason =
+                    Self.dateRefusal(of: whole.dropFirst(), now: now) ?? rules.refusal(of: whole)
+                if reason == nil { return nil }
+            }
+            partial += others.filter(continues).map { chain + [$0] }
         }
-        let chain = CertificateStore(others.map(\.certificate))
-        switch await verifier.validate(leaf: leaf, intermediates: chain) {
-        case .validCertificate: return nil
-        case .couldNotValidate(let failures):
-            let reason = failures.last.map { "\($0.policyFailureReason)" }
-            return "its certificate \(name) \(whyUntrusted(leaf, others, reason, now: now))"
-        }
+        return "its certificate \(name) is not trusted: \(reason ?? whyNoChain(leaf, others))"
     }
 
-    /// Returns in words why a chain leads to no trusted certificate.
-    private func whyUntrusted(
-        _ leaf: Certificate, _ others: [Issuer], _ reason: String?, now: Int64
-    ) -> String {
+    /// Returns in words why no chain leads to a trusted certificate.
+    private func whyNoChain(_ leaf: ChainCertificate, _ others: [ChainCertificate]) -> String {
         // Find the last certificate of the chain as it was sent.
         var last = leaf
-        for other in others.map(\.certificate)
-        where other.subject == last.issuer && other.subject != last.subject {
+        for other in others
+        where other.certificate.subject == last.certificate.issuer && !last.isSelfIssued {
             last = other
         }
-        let issuer = LogText.short("\(last.issuer)")
-        let named = issuers.filter { $0.certificate.subject == last.issuer }
-        if named.isEmpty {
-            return "is not trusted: the trust store has neither it nor its issuer \(issuer)"
+        let issuer = LogText.short("\(last.certificate.issuer)")
+        guard issuers.contains(where: { $0.certificate.subject == last.certificate.issuer }) else {
+            return "the trust store has neither it nor its issuer \(issuer)"
                 + (isWhole ? "" : " in a supported form")
         }
-        let hasSigned = named.contains {
-            $0.certificate.publicKey.isValidSignature(last.signature, for: last)
+        guard issuers.contains(where: { $0.hasIssued(last) }) else {
+            return "it names \(issuer) as its issuer, but the key of \(issuer) in the trust store "
+                + "has not signed it"
         }
-        if !hasSigned {
-            return "is not trusted: it names \(issuer) as its issuer, but the key of \(issuer) in "
-                + "the trust store has not signed it"
-        }
-        for each in named + others {
-            guard let reason = CertificateTrust.refusal(of: each.original, now: now) else {
-                continue
-            }
-            let subject = LogText.short("\(each.certificate.subject)")
-            return "is not trusted: its issuer \(subject) \(reason)"
-        }
-        return "is not trusted: " + LogText.short(reason ?? "it has an unknown extension")
+        return "its chain to \(issuer) has a wrong signature or a loop"
+    }
+
+    private static func dateRefusal(of issuers: ArraySlice<ChainCertificate>, now: Int64) -> String?
+    {
+        issuers.compactMap { each in
+            refusal(of: each.original, now: now).map { "its issuer \(each.name) \($0)" }
+        }.first
     }
 
     /// Returns in words that a certificate is not yet valid or has expired; nil if it is valid.

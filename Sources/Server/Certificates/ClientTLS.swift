@@ -41,8 +41,10 @@ package enum ClientTLS {
         guard case .certificates(let trusted) = configuration.trustRoots else { return nil }
         let trust = CertificateTrust(trusted)
         guard trust.isWhole else { return nil }
+        let checksHost = configuration.certificateVerification == .fullVerification
         return { shown in
-            let reason = await trust.refusal(of: shown, as: .server, now: TLSIdentity.now)
+            let reason = await trust.refusal(
+                of: shown, as: .server, checksHost: checksHost, now: TLSIdentity.now)
             return reason.map { $0.hasPrefix("its ") ? "the server's " + $0.dropFirst(4) : $0 }
         }
     }

@@ -2,7 +2,6 @@ import AviaryRecords
 import Crypto
 import NIOSSL
 import SwiftASN1
-import X509
 
 /// Reads a PKCS #12 file: which certificates belong to its keys, and which are trusted.
 ///
@@ -133,10 +132,10 @@ struct PKCS12Check {
     }
 
     private static func hasSigned(_ issuer: [UInt8], _ issued: [UInt8]) -> Bool {
-        guard let issuer = try? Certificate(derEncoded: issuer),
-            let issued = try? Certificate(derEncoded: issued), issuer.subject == issued.issuer
+        guard let issuer = try? ChainCertificate(NIOSSLCertificate(bytes: issuer, format: .der)),
+            let issued = try? ChainCertificate(NIOSSLCertificate(bytes: issued, format: .der))
         else { return false }
-        return issuer.publicKey.isValidSignature(issued.signature, for: issued)
+        return issuer.hasIssued(issued)
     }
 
     private func belongs(_ certificate: NIOSSLCertificate, to key: NIOSSLPrivateKey) -> Bool {

@@ -59,14 +59,15 @@ package struct PeerCertificates: Sendable {
         let trusted = (isDialing ? other.stores.accepting : other.stores.dialing).trusted
         // Otherwise the TLS library decides.
         guard let trust = trusted.map(CertificateTrust.init), trust.isWhole else { return nil }
-        if let reason = await trust.refusal(of: role.own.chain, as: purpose, now: TLSIdentity.now) {
+        let rules = other.settings
+        let checksHost = rules.verifiesHost && (!isDialing || rules.verifiesClientHost != false)
+        if let reason = await trust.refusal(
+            of: role.own.chain, as: purpose, checksHost: checksHost, now: TLSIdentity.now)
+        {
             return Refusal(
                 file: role.ownFile, reason: reason, isDialing: isDialing, isAboutHost: false)
         }
-        let rules = other.settings
-        guard rules.verifiesHost, !isDialing || rules.verifiesClientHost != false else {
-            return nil
-        }
+        guard checksHost else { return nil }
         let key = Self.prefix + (isDialing ? "clientHostnameVerification" : "hostnameVerification")
         let lookup: HostLookup? = isDialing && rules.looksUpHosts != false ? .system : nil
         var places: [SocketAddress?] = addresses

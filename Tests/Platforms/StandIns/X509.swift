@@ -12,8 +12,11 @@ extension Listing {
 }
 public struct Certificate: Sendable, Hashable {
     public enum Version: Sendable { case v1, v3 }
-    public struct Signature {}
-    public struct PublicKey { public func isValidSignature(_ signature: Signature, for certificate: Certificate) -> Bool {} }
+    public struct Signature { public var rawRepresentation: [UInt8] }
+    public struct PublicKey: Hashable {
+        public func isValidSignature(_ signature: Signature, for certificate: Certificate) -> Bool {}
+        public func isValidSignature(_ signature: [UInt8], for bytes: [UInt8], signatureAlgorithm: SignatureAlgorithm) -> Bool {}
+    }
     public struct PrivateKey {
         public init(_ key: P256.Signing.PrivateKey) {}
         public init(pemEncoded: String) throws {}
@@ -23,17 +26,23 @@ public struct Certificate: Sendable, Hashable {
     public struct PEM { public var pemString: String }
     public struct SerialNumber { public init(bytes: [UInt8]) {} }
     public enum SignatureAlgorithm { case ecdsaWithSHA256 }
-    public struct Extension { public init(_ value: some Any, critical: Bool) throws {} }
+    public struct Extension {
+        public init(_ value: some Any, critical: Bool) throws {}
+        public var oid: ASN1ObjectIdentifier
+        public var critical: Bool
+        public var value: ArraySlice<UInt8>
+    }
     public init(
         version: Version, serialNumber: SerialNumber, publicKey: PublicKey, notValidBefore: Date, notValidAfter: Date, issuer: DistinguishedName,
         subject: DistinguishedName, signatureAlgorithm: SignatureAlgorithm, extensions: Extensions, issuerPrivateKey: PrivateKey
     ) throws {}
     public init(pemEncoded: String) throws {}
     public func serializeAsPEM() throws -> PEM {}
-    public struct Extensions {
+    public struct Extensions: Listing {
         public init(_ extensions: [Extension]) throws {}
-        public var extendedKeyUsage: ExtendedKeyUsage? { get throws {} }
-        public var keyUsage: KeyUsage? { get throws {} }
+        public subscript(index: Int) -> Extension {}
+        public subscript(oid oid: ASN1ObjectIdentifier) -> Extension? {}
+        public var basicConstraints: BasicConstraints? { get throws {} }
         public var nameConstraints: NameConstraints? { get throws {} }
         public var subjectAlternativeNames: SubjectAlternativeNames? { get throws {} }
     }
@@ -43,6 +52,7 @@ public struct Certificate: Sendable, Hashable {
     public var issuer: DistinguishedName {}
     public var publicKey: PublicKey {}
     public var signature: Signature {}
+    public var signatureAlgorithm: SignatureAlgorithm {}
     public var extensions: Extensions {}
 }
 public enum BasicConstraints { case isCertificateAuthority(maxPathLength: Int?), notCertificateAuthority }
@@ -68,6 +78,7 @@ extension String { public init?(_ value: RelativeDistinguishedName.Attribute.Val
 extension ASN1ObjectIdentifier {
     public enum RDNAttributeType {
         public static var commonName: ASN1ObjectIdentifier {}
+        public static var emailAddress: ASN1ObjectIdentifier {}
         public static var organizationName: ASN1ObjectIdentifier {}
     }
     public enum X509ExtensionID {
@@ -83,27 +94,14 @@ public struct ExtendedKeyUsage: Listing {
 }
 public struct KeyUsage { public var digitalSignature, keyAgreement, keyEncipherment, keyCertSign: Bool }
 extension KeyUsage { public init(digitalSignature: Bool = false, keyCertSign: Bool = false) {} }
-public struct NameConstraints: Hashable {}
-public enum GeneralName { case dnsName(String), ipAddress(ASN1OctetString), rfc822Name(String) }
+public struct NameConstraints { public var permittedSubtrees, excludedSubtrees: [GeneralName] }
+public enum GeneralName {
+    public struct OtherName { public var typeID: ASN1ObjectIdentifier }
+    case dnsName(String), ipAddress(ASN1OctetString), rfc822Name(String), uniformResourceIdentifier(String), directoryName(DistinguishedName)
+    case otherName(OtherName), registeredID(ASN1ObjectIdentifier), x400Address(ASN1Any), ediPartyName(ASN1Any)
+}
 public struct SubjectAlternativeNames: Listing {
     public init(_ names: [GeneralName]) {}
     public init() {}
     public subscript(index: Int) -> GeneralName {}
-}
-public struct CertificateStore: Sendable { public init(_ certificates: some Sequence<Certificate>) {} }
-public struct UnverifiedCertificateChain: Listing {
-    public var leaf: Certificate {}
-    public subscript(index: Int) -> Certificate {}
-}
-public enum PolicyEvaluationResult { case meetsPolicy, failsToMeetPolicy(reason: String) }
-public protocol VerifierPolicy {}
-public struct RFC5280Policy: VerifierPolicy { public init() {} }
-@resultBuilder public enum PolicyBuilder { public static func buildBlock(_ policies: any VerifierPolicy...) -> any VerifierPolicy {} }
-public enum CertificateValidationResult {
-    public struct PolicyFailure { public var policyFailureReason: String }
-    case validCertificate([Certificate]), couldNotValidate([PolicyFailure])
-}
-public struct Verifier {
-    public init(rootCertificates: CertificateStore, @PolicyBuilder policy: () -> any VerifierPolicy) {}
-    public nonisolated(nonsending) mutating func validate(leaf: Certificate, intermediates: CertificateStore) async -> CertificateValidationResult {}
 }
