@@ -34,9 +34,13 @@ groups:
         expr: early_warnings{job="zookeeper", key="tree"} > 0 or increase(digest_mismatches_count{job="zookeeper"}[10m]) > 0
         annotations: {summary: "{{ $labels.instance }} has other data than the leader: type aviary doctor"}
       - alert: CertificateExpires
-        expr: early_warnings{job="zookeeper", key="certificates"} > 0
+        expr: early_warnings{job="zookeeper", key="certificates"} > 0 unless ignoring (key) certificate_seconds_left{job="zookeeper"} >= 30 * 86400
         for: 5m
         annotations: {summary: "a certificate of {{ $labels.instance }} expires within 30 days, or has expired: see its log"}
+      - alert: TrustedCAExpires
+        expr: early_warnings{job="zookeeper", key="certificates"} > 0 and ignoring (key) certificate_seconds_left{job="zookeeper"} >= 30 * 86400
+        for: 5m
+        annotations: {summary: "another CA in the trust store of {{ $labels.instance }} expires or has just expired, and clients may need it: see its log"}
       - alert: BackupBehind
         expr: min(backup_lag_seconds{job="zookeeper"}) > 60
         for: 5m

@@ -4,7 +4,6 @@ import AviaryRecords
 package import Configuration
 import NIOSSL
 package import Storage
-import SwiftASN1
 import X509
 
 /// The end of one certificate in a key store or a trust store.
@@ -74,14 +73,25 @@ package struct CertificateEnd: Equatable, Sendable {
     }
 
     private static func parsed(_ certificate: NIOSSLCertificate) -> Certificate? {
-        (try? certificate.toDERBytes()).flatMap { try? Certificate(derEncoded: $0) }
+        try? ChainCertificate(certificate).certificate
     }
 
-    /// Returns the warning about this certificate; nil if its end is more than 30 days away.
+    /// Whether this is a further CA that expired so long ago that no client can depend on it.
+    private func isLeftover(at now: Int64) -> Bool { !isNeeded && now - time > 7 * 86_400 }
+
+    /// Returns one sentence for each file with such CAs, as a bundle of public CAs has them.
+    package static func leftovers(among ends: [CertificateEnd], at now: Int64) -> [String] {
+        Dictionary(grouping: ends.filter { $0.isLeftover(at: now) }, by: \.file).map { file, all in
+            "\(file) has CAs that expired over a week ago and that the server does not need: "
+                + "\(Set(all.map(\.subject)).count), such as \(all[0].subject)"
+        }.sorted()
+    }
+
+    /// Returns the warning about this certificate; nil for a leftover, or an end more than 30 days away.
     ///
     /// `now`: seconds since 1970.
     package func warning(at now: Int64) -> (text: String, isError: Bool)? {
-        guard time - now < warnedAhead else { return nil }
+        guard time - now < warnedAhead, !isLeftover(at: now) else { return nil }
         let parts = CalendarDate.parts(milliseconds: time * 1000)
         let hasEnded = now > time
         return (

@@ -1,5 +1,6 @@
 """What a server knows to be wrong reaches the operator: in the log, in a metric, and by the doctor, with the znode or the file."""
 import json
+import os
 import pathlib
 import shutil
 import struct
@@ -14,6 +15,7 @@ from kazoo.security import make_digest_acl
 from conformance import zkwire
 from harness import places
 from harness.certificates import Authority
+from harness.clock import wrong_clock
 from harness.server import Server
 from harness.waiting import eventually
 
@@ -286,11 +288,24 @@ def test_an_expired_ca_is_an_error_only_if_the_servers_need_it(aviary: Aviary, t
         assert [each["code"] for each in found] == codes and all(str(secured.trust) in each["text"] for each in found)
 
 
+def test_cas_that_expired_long_ago_are_one_hint_and_no_warning(aviary: Aviary, tmp_path: pathlib.Path) -> None:
+    secured = Secured(tmp_path, 90)
+    for name in ("one", "two"):
+        old = subprocess.check_output(["openssl", "req", "-x509", "-key", secured.authority.key, "-subj", f"/CN={name}", "-days", "1"],
+                                      env=os.environ | wrong_clock(tmp_path, -10 * 86400), text=True)
+        secured.trust.write_text(secured.trust.read_text() + old)
+    assert findings(aviary, "check", secured.spec) == []
+    succeed(aviary, "up", secured.spec, "--detach")
+    assert figures(servers(aviary)[1])["zk_certificates_early_warnings"] == "0"
+    assert succeed(aviary, "logs", "1").count("the server does not need: 2, such as CN=one") == 1
+
+
 @pytest.mark.skipif(not shutil.which("promtool"), reason="needs promtool")
 def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.Path) -> None:
-    def case(series: str, values: str, alerts: list[str]) -> dict[str, Any]:
+    def case(series: str, values: str, alerts: list[str], days: int = 29) -> dict[str, Any]:
+        left = {"series": 'certificate_seconds_left{job="zookeeper"}', "values": f"{days * 86400}x10"}
         fired = 'count by (alertname) (ALERTS{alertstate="firing", alertname!="ServerWithoutQuorum"})'
-        return {"interval": "1m", "input_series": [{"series": series, "values": values}], "promql_expr_test": [
+        return {"interval": "1m", "input_series": [{"series": series, "values": values}, left], "promql_expr_test": [
             {"expr": fired, "eval_time": "8m", "exp_samples": [{"labels": f'{{alertname="{each}"}}', "value": 1} for each in alerts]}]}
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(places.ROOT / "compose" / "monitoring" / "alerts.yml")], "tests": [
         case('early_warnings{job="zookeeper", key="tree"}', "1x10", ["TreeDiffers"]),
@@ -300,6 +315,7 @@ def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.
         case('backup_trial_age_seconds{job="zookeeper"}', "172800+60x10", ["BackupTrialOverdue"]),
         case('digest_mismatches_count{job="zookeeper"}', "0+1x10", ["TreeDiffers"]),
         case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["CertificateExpires"]),
+        case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["TrustedCAExpires"], days=31),
         case('early_warnings{job="zookeeper", key="counters"}', "1x10", ["TroubleAhead"]),
         case('early_warnings{job="zookeeper", key="tree"}', "0x10", [])]}))
     ran = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)

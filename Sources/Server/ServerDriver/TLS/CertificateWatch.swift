@@ -68,6 +68,12 @@ package struct CertificateWatch {
     /// The warnings about certificates that expire within 30 days, or have expired.
     package var warnings: [ServerWarning] { warnings(of: stores) }
 
+    /// The hints about CAs that expired long ago; as warnings they would keep an alert on for ever.
+    fileprivate var leftovers: [String] {
+        CertificateEnd.leftovers(
+            among: stores.flatMap(\.ends), at: Clock.now().wallMilliseconds / 1000)
+    }
+
     /// Whether a certificate for the connections between servers has expired.
     package var hasExpiredForPeers: Bool {
         warnings(of: stores.filter { $0.prefix == "ssl.quorum." }).contains(where: \.isError)
@@ -89,6 +95,7 @@ extension RunningServer {
     func watchCertificates(_ host: ReplicaHost) {
         let first = CertificateWatch(files.configuration, in: fileSystem)
         guard first.end != nil else { return }
+        for hint in first.leftovers { host.serverLog.inform("TLS: \(hint)") }
         let watch = NIOLoopBoundBox(first, eventLoop: host.loop)
         let bound = NIOLoopBound(host, eventLoop: host.loop)
         host.loop.scheduleRepeatedTask(initialDelay: .zero, delay: .seconds(2)) { _ in
