@@ -134,7 +134,7 @@ let package = Package(
                 "AviaryRecords", "Configuration", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
                 "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "SystemCalls", "X509",
             ]),
-        // The login of a client, from a JAAS file
+        // The login of a client, from a JAAS file; and krb5.conf, also for servers
         module("Server/ClientLogins", ["AviaryClient", "Configuration", "Storage", "SystemCalls"]),
         // The console's page, which only C can put into the program
         module(
@@ -160,10 +160,10 @@ let package = Package(
             "Server/ServerDriver",
             [
                 "AviaryClient", "AviaryJute", "AviaryKerberos", "AviaryRecipeMachines",
-                "AviaryRecords", "CChecksum", "Certificates", "Configuration", "ConsolePage",
-                "Crypto", "DataHistory", "Formats", "Messages", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "Quorum", "ServerCore", "ServerProbes",
-                "Storage", "SystemCalls",
+                "AviaryRecords", "CChecksum", "Certificates", "ClientLogins", "Configuration",
+                "ConsolePage", "Crypto", "DataHistory", "Formats", "Messages",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
+                "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
             ]),
         // What is left of an ensemble that has lost a majority of its disks
         module(
@@ -190,8 +190,8 @@ let package = Package(
         module(
             "Launcher/ServerHosts",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "EnsemblePlan", "Formats",
-                "Messages", "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "AviaryJute", "AviaryRecords", "ClientLogins", "Configuration", "EnsemblePlan",
+                "Formats", "Messages", "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // Ensembles that the launcher has started: their record, start, stop and status
         module(

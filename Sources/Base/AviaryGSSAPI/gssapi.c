@@ -81,6 +81,11 @@ static aviary_gss_result finish(status major, status minor, buffer output) {
         bool is_detailed = (int32_t)minor < 0 || ((major == FAILURE || major == NO_CREDENTIAL) && minor != 0);
         uint32_t more = 0;
         gss_display_status(&ignored, is_detailed ? minor : major, is_detailed ? MINOR_CODE : MAJOR_CODE, &kerberos, &more, &output);
+        const char *no_error = error_message(0);
+        if (output.count == strlen(no_error) && !memcmp(output.bytes, no_error, output.count)) {
+            gss_release_buffer(&ignored, &output);
+            return failure("the library names no cause; the token may be malformed");
+        }
     }
     aviary_gss_result result = copy(output.bytes, output.count);
     gss_release_buffer(&ignored, &output);

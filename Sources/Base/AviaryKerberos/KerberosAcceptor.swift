@@ -62,7 +62,7 @@ package final class KerberosAcceptor: Sendable {
                 let keys = try Credential(
                     accepting: acceptor.principal, keytab: acceptor.keytab,
                     replayCache: acceptor.replayCache)
-                let proof = try context.accept(keys, token)
+                let proof = try accept(token, keys)
                 guard !proof.continues else { return .failed("the token is no Kerberos ticket") }
                 // Java's clients do not ask the service to prove itself.
                 guard !proof.bytes.isEmpty else { return try offer() }
@@ -73,6 +73,22 @@ package final class KerberosAcceptor: Sendable {
                 try context.checkLayers(token)
                 return .proved(try context.initiator())
             case .acknowledgement, .nothing: return .failed("the steps are in the wrong order")
+            }
+        }
+
+        /// Checks a ticket with the key of its version, or else with the newest key, as Java does.
+        ///
+        /// A keytab that `ktutil` has made from a password often has another number than the KDC.
+        private func accept(_ token: [UInt8], _ keys: Credential) throws(KerberosFailure)
+            -> KerberosLibrary.Output
+        {
+            let first: KerberosFailure
+            do { return try context.accept(keys, token) } catch { first = error }
+            guard first.isAboutKey, let other = TicketKeyVersion.cleared(in: token) else {
+                throw first
+            }
+            do { return try context.accept(keys, other) } catch {
+                throw error.isAboutKey ? first : error
             }
         }
 

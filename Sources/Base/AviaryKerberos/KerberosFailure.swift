@@ -37,6 +37,9 @@ package struct KerberosFailure: Error, Sendable, CustomStringConvertible {
     /// Whether no KDC serves, can be reached or can be found in DNS.
     var isTemporary: Bool { [29, 154, 156, 220].contains(number) }
 
+    /// Whether the keytab has no key that fits a ticket.
+    var isAboutKey: Bool { [31, 35, 44, 45].contains(number) }
+
     /// The end of the login that has met this failure.
     var step: KerberosStep { isTemporary ? .unavailable(description) : .failed(description) }
 

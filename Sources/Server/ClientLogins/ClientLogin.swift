@@ -15,7 +15,11 @@ package enum ClientLogin {
         let name = client.loginSection
         let text = FileText.decode(try content(of: file, in: fileSystem))
         let logins = try LoginFile(text, file: file, properties: client.properties)
-        guard let section = try logins.kerberos(of: name, accepts: false, file: file) else {
+        let krb5 = KerberosFile(client.kerberos.file, in: fileSystem)
+        guard
+            let section = try logins.kerberos(
+                of: name, accepts: false, file: file, defaultKeytab: krb5.defaultKeytab)
+        else {
             return try logins.credentials(of: name, file: file)
                 .map { ZooKeeperClient.Login(user: $0.user, password: $0.password) }
         }
@@ -33,8 +37,8 @@ package enum ClientLogin {
         kerberos.canonicalizesHost = client.kerberos.canonicalizesHost
         if let path = client.kerberos.file, ProcessEnvironment["KRB5_CONFIG"] != path {
             _ = try content(of: path, in: fileSystem)
-            ProcessEnvironment["KRB5_CONFIG"] = path
         }
+        try krb5.activate()
         return ZooKeeperClient.Login(kerberos: kerberos)
     }
 

@@ -35,8 +35,8 @@ class Realm:
     def log(self):
         return (self.folder / "kdc.log").read_text()
 
-    def run(self, *words):
-        ran = subprocess.run(words, env=self.environment, text=True, capture_output=True, timeout=60)
+    def run(self, *words, typed=None):
+        ran = subprocess.run(words, env=self.environment, input=typed, text=True, capture_output=True, timeout=60)
         assert ran.returncode == 0, ran.stderr
 
     def admin(self, *words):
@@ -48,6 +48,14 @@ class Realm:
             self.admin("addprinc", "-randkey", principal)
             self.admin("ktadd", "-k", path, "-norandkey", principal)
         return path
+
+    def keytab_from_password(self, principal, version):
+        """Gives a principal a password and the key version 300. Its keytab gets this key under `version`."""
+        path = self.keytab(principal)
+        path.unlink()
+        self.admin("cpw", "-pw", "secret", principal)
+        self.admin("modprinc", "-kvno", "300", principal)
+        self.run("ktutil", typed=f"addent -password -p {principal} -k {version} -e aes256-cts-hmac-sha1-96\nsecret\nwkt {path}\nq\n")
 
     def kinit(self, principal):
         """Gives this process and its children a ticket. Returns kazoo's `sasl_options` for it."""

@@ -1,6 +1,7 @@
 """Logins of clients with Kerberos, against a real KDC: Java, kazoo and our shell, the ids in ACLs, and the messages for mistakes."""
 import pathlib
 import subprocess
+import textwrap
 
 import pytest
 from conformance import zkwire
@@ -109,6 +110,40 @@ def test_an_old_keytab_is_named_and_a_new_key_needs_no_restart(realm, make_serve
     assert realm.shell(server.address, realm.module("alice"), "whoami")[0] == 0
 
 
+@pytest.mark.parametrize("version", [1, 400])
+def test_the_right_key_counts_under_any_version_number(realm, make_server, version):
+    realm.keytab_from_password(SERVICE, version)
+    realm.keytab("hdfs/localhost")
+    realm.admin("ktadd", "-k", realm.keytab(SERVICE), "-norandkey", "hdfs/localhost")
+    server = realm.secure(make_server()).start().wait_serving()
+    realm.kinit("alice")
+    login = Login("alice")
+    assert login.run(server.session()) == ACCEPTED
+    assert login.run(server.session()) == REFUSED, "the same token again"
+    assert Login("alice", "hdfs").run(server.session()) == REFUSED, "another service of the same keytab"
+
+
+def test_files_are_read_as_leniently_as_in_java(realm, make_server):
+    client = realm.module("bob.smith-2")
+    text = realm.conf.read_text().replace("[realms]", f"default_keytab_name = FILE:{realm.keytab(SERVICE)}\n[realms]")
+    realm.conf.write_text(textwrap.indent(text, "    "))
+    module = f'{MODULE} useKeyTab=true// use it\n storeKey=true/*keep*/ principal="{SERVICE}";'
+    config = {"security.auth_to_local": r"RULE:[1:$1]([\\w-.]+) DEFAULT", "kerberos.removeRealmFromPrincipal": "true"}
+    server = realm.secure(make_server(**config), Server=module).start().wait_serving()
+    for own, name in ((client, "bob.smith-2"), (module, SERVICE)):
+        code, said = realm.shell(server.address, own, "whoami")
+        assert code == 0 and f"sasl: {name}\n" in said, said
+
+
+@pytest.mark.ours
+def test_the_log_does_not_call_a_malformed_ticket_a_success(realm, make_server):
+    server = realm.secure(make_server()).start().wait_serving()
+    # The header of Kerberos, and then no ticket.
+    assert digest_md5.step(server.session(), bytes.fromhex("600f06092a864886f71201020201000000")) == REFUSED
+    [line] = eventually(lambda: lines_with(server.log, "Kerberos login"))
+    assert "malformed" in line, line
+
+
 @pytest.mark.ours
 def test_the_shell_names_the_cause_of_a_failed_login(realm, make_server):
     server = realm.secure(make_server()).start().wait_serving()
@@ -161,6 +196,7 @@ RULES = [
     r"RULE:[1:$1]s/\p{Upper}|[^\p{Alnum}]/_/g RULE:[2:$1]s/(?i)hbase/[$0]/",
     r"RULE:[1:$1]s/svc-(?<app>.+?)-.*/${app}/ RULE:[2:$2]s/\W|^\D\S/:/g",
     r"RULE:[1:$1]s/[a-z&&[^aeiou]]{2,}+/#/g RULE:[2:$2]s/\Q.\E(?=\d)//g",
+    r"RULE:[1:$1]([\w-.]+)s/[\d-_]/x/g RULE:[2:$2]([a-z0-9-.]+)s/[\p{Digit}-.]/y/g",
     "RULE:[3:$3] RULE:[2:$1@$0](.*@OTHER)s/@.*// RULE:[1:$1](kafka)",
 ]
 

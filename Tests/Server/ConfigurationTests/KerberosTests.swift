@@ -17,6 +17,9 @@ struct KerberosTests {
         ("RULE:[1:$1@x] DEFAULT", "carol@OWN", "carol@OWN"),
         ("RULE:[2:$1-$2]s/(.)-(.)/$2$1/", "a/b@OWN", "ba/b"),
         ("RULE:[1:$1]s/a/o/g", "banana@OWN", "bonono"),
+        (#"RULE:[1:$1]([\w-.]+)"#, "a-b.c@OWN", "a-b.c"),
+        (#"RULE:[1:$1]([\w-.]+)"#, "a+b@OWN", "a+b@OWN"),
+        (#"RULE:[1:$1](\w-\Q-\E[a-z0-9-.]+)"#, "a--b-.@OWN", "a--b-."),
     ])
     func `the first rule that fits makes the id`(_ rules: String, _ name: String, _ id: String)
         throws

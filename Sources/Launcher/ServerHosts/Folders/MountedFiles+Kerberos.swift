@@ -1,5 +1,6 @@
 // The files for Kerberos that no key names: the keytabs of the JAAS file, and the krb5.conf of this machine.
 
+import ClientLogins
 import Configuration
 package import Messages
 package import Specs
@@ -27,8 +28,11 @@ extension MountedFiles {
         let sections =
             [configuration.access.loginSectionName]
             + (quorum.isEnabled ? [quorum.serverSection, quorum.learnerSection] : [])
+        let krb5 = KerberosFile(
+            configuration.access.kerberos.file ?? usualKerberosFile, in: fileSystem)
         var needed = sections.compactMap {
-            try? logins.kerberos(of: $0, accepts: true, file: file)?.keytab
+            try? logins.kerberos(
+                of: $0, accepts: true, file: file, defaultKeytab: krb5.defaultKeytab)?.keytab
         }
         if !needed.isEmpty, configuration.access.kerberos.file == nil,
             (try? fileSystem.exists(usualKerberosFile)) == true

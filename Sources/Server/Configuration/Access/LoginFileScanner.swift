@@ -70,10 +70,21 @@ struct LoginFileScanner {
         if scalars[index] == "\"" || scalars[index] == "'" { return try quoted(scalars[index]) }
         let start = index
         while index < scalars.count, !"{};=\"'".unicodeScalars.contains(scalars[index]),
-            !Blank.contains(scalars[index])
+            !Blank.contains(scalars[index]), !startsComment(afterWordAt: start)
         { index += 1 }
         guard index > start else { return nil }
         return String(String.UnicodeScalarView(scalars[start..<index]))
+    }
+
+    /// Whether a comment follows a word without a blank.
+    ///
+    /// Unlike in Java, a path or a password without quotes may contain these signs.
+    private func startsComment(afterWordAt start: Int) -> Bool {
+        guard starts(with: "//") || starts(with: "/*") else { return false }
+        if starts(with: "// ") || starts(with: "/* ") { return true }
+        let words = ["true", "false", "required", "requisite", "sufficient", "optional"]
+        return index - start <= 10
+            && words.contains(String(String.UnicodeScalarView(scalars[start..<index])).lowercased())
     }
 
     private mutating func quoted(_ mark: Unicode.Scalar) throws(ConfigurationProblem) -> String {

@@ -18,9 +18,9 @@ extension LoginFile {
 
     /// Returns how a section uses Kerberos; nil if it does not.
     ///
-    /// A section that `accepts` logins needs a keytab.
+    /// A section that `accepts` logins needs a keytab. `defaultKeytab` is that of krb5.conf.
     package func kerberos(
-        of section: String, accepts: Bool, file: String
+        of section: String, accepts: Bool, file: String, defaultKeytab: @autoclosure () -> String?
     ) throws(ConfigurationProblem) -> KerberosSection? {
         let entries = sections[section]?.filter { $0.module == LoginFile.kerberosModule } ?? []
         guard let entry = entries.first else { return nil }
@@ -32,13 +32,14 @@ extension LoginFile {
             ConfigurationProblem(.error, "the section \(section) \(text)", file: file, line: nil)
         }
         guard entries.count == 1 else { throw problem("may have only one Krb5LoginModule") }
-        let keytab = value("keyTab").map {
+        let usesCache = isSet("useTicketCache") && !accepts
+        let keytab = (value("keyTab") ?? (usesCache ? nil : defaultKeytab())).map {
             $0.lowercased().hasPrefix("file:") ? String($0.dropFirst(5)) : $0
         }
         let found = KerberosSection(
             name: section, principal: value("principal"),
             keytab: isSet("useKeyTab") && value("principal") != nil ? keytab : nil,
-            usesTicketCache: isSet("useTicketCache") && !accepts, ticketCache: value("ticketCache"))
+            usesTicketCache: usesCache, ticketCache: value("ticketCache"))
         guard found.keytab != nil || found.usesTicketCache else {
             throw problem(
                 "needs useKeyTab=true, keyTab and principal for Kerberos"

@@ -53,7 +53,24 @@ struct NameRule: Sendable {
     private static func compile(_ pattern: String) -> Regex<AnyRegexOutput>? {
         // Swift finds a word boundary between a letter and a digit, which would give other ids.
         guard !pattern.lowercased().contains("\\b") else { return nil }
-        return try? Regex(pattern).matchingSemantics(.unicodeScalar).asciiOnlyCharacterClasses()
+        return try? Regex(escapingHyphens(pattern)).matchingSemantics(.unicodeScalar)
+            .asciiOnlyCharacterClasses()
+    }
+
+    /// Escapes each hyphen after a class, as in `[\w-.]`: Swift would take it for a range.
+    private static func escapingHyphens(_ pattern: String) -> String {
+        var rest = pattern[...]
+        var result = ""
+        var isQuoted = false
+        while let plain = rest.take(until: "\\") {
+            result += plain + "\\"
+            guard !isQuoted || rest.first == "E", let letter = rest.popFirst() else { continue }
+            result.append(letter)
+            isQuoted = letter == "Q"
+            if "pP".contains(letter), let name = rest.take(until: "}") { result += name + "}" }
+            if "dDhHpPsSwW".contains(letter), rest.first == "-" { result += "\\" }
+        }
+        return result + rest
     }
 
     /// Replaces each `$N` by a value; nil if there is no such value.

@@ -1,4 +1,5 @@
 import AviaryKerberos
+import ClientLogins
 import Configuration
 import ServerCore
 import Storage
@@ -26,9 +27,7 @@ extension ServerFiles {
         guard !kerberos.all.isEmpty else { return nil }
         try findKerberosFiles(in: fileSystem)
         let settings = configuration.access.kerberos
-        if let file = settings.file, ProcessEnvironment["KRB5_CONFIG"] != file {
-            ProcessEnvironment["KRB5_CONFIG"] = file
-        }
+        try KerberosFile(settings.file, in: fileSystem).activate()
         let realm: String?
         do { realm = try KerberosLibrary.realm() } catch { throw kerberosProblem("\(error)") }
         var opened = ServerKerberos(servicePrincipal: settings.servicePrincipal)

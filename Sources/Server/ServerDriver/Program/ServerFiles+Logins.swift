@@ -1,3 +1,4 @@
+import ClientLogins
 import Configuration
 import NIOCore
 import Storage
@@ -25,7 +26,9 @@ extension ServerFiles {
             let listed = try LoginFile(text, file: file, properties: properties)
             usedProperties = listed.usedProperties
             logins = try listed.users(of: section, file: file)
-            if let keys = try listed.kerberos(of: section, accepts: true, file: file) {
+            if let keys = try listed.kerberos(
+                of: section, accepts: true, file: file, defaultKeytab: defaultKeytab(in: fileSystem)
+            ) {
                 kerberos.clients = (keys, try KerberosNames(access.kerberos, file: path))
                 return []
             }
@@ -35,6 +38,10 @@ extension ServerFiles {
         // A file without this section is allowed: it may be only for logins between servers.
         guard logins == nil, access.loginSection != nil else { return [] }
         return problem("there is no section \(section) in \(file): no client can log in", .warning)
+    }
+
+    private func defaultKeytab(in fileSystem: any FileSystem) -> String? {
+        KerberosFile(configuration.access.kerberos.file, in: fileSystem).defaultKeytab
     }
 
     /// Reads the logins between servers: the servers that may dial this one, and its own login.
@@ -53,9 +60,11 @@ extension ServerFiles {
             else { return [] }
             let logins = try LoginFile(text, file: file, properties: properties)
             kerberos.peers = try logins.kerberos(
-                of: wanted.serverSection, accepts: true, file: file)
+                of: wanted.serverSection, accepts: true, file: file,
+                defaultKeytab: defaultKeytab(in: fileSystem))
             kerberos.own = try logins.kerberos(
-                of: wanted.learnerSection, accepts: false, file: file)
+                of: wanted.learnerSection, accepts: false, file: file,
+                defaultKeytab: defaultKeytab(in: fileSystem))
             if kerberos.own != nil, configuration.access.kerberos.canonicalizesHosts {
                 return problem(
                     "kerberos.canonicalizeHostNames=true is not supported: write the hosts of the "
