@@ -33,6 +33,7 @@ package final class KerberosTickets: Sendable {
         var ticket: Ticket?
         /// Why the last call to the KDC has failed.
         var failure: KerberosFailure?
+        var lastDoubt: ContinuousClock.Instant?
         var lastFetch = ContinuousClock.now
         var nextFetch = ContinuousClock.now
         var isFetching = false
@@ -64,12 +65,28 @@ package final class KerberosTickets: Sendable {
         }
     }
 
-    /// Renews a ticket soon, because its service has refused it and may have a new key.
+    /// Renews a ticket, because its service has refused it and may have a new key.
+    ///
+    /// The first refusal asks the KDC at once, and further ones after a pause.
     package func doubt(_ service: KerberosService) {
         entries.withLock { entries in
-            guard let entry = entries[service] else { return }
-            entries[service]?.nextFetch = min(entry.nextFetch, entry.lastFetch + Self.pause)
+            guard var entry = entries[service] else { return }
+            entry.nextFetch = min(entry.nextFetch, entry.lastFetch + Self.pause)
+            if entry.lastDoubt.map({ $0 + Self.pause <= .now }) ?? true { entry.nextFetch = .now }
+            entry.lastDoubt = .now
+            fetchIfDue(service, &entry)
+            entries[service] = entry
         }
+    }
+
+    /// Calls `done` when no call to the KDC is under way for a service.
+    package func afterRenewal(of service: KerberosService, _ done: @escaping @Sendable () -> Void) {
+        let waits = entries.withLock { entries in
+            guard entries[service]?.isFetching == true else { return false }
+            entries[service]?.waiters.append { _ in done() }
+            return true
+        }
+        if !waits { done() }
     }
 
     /// Calls `done` with a valid ticket: at once if there is one, else after the answer of the KDC.
@@ -97,7 +114,8 @@ package final class KerberosTickets: Sendable {
 
     private func fetched(_ service: KerberosService, _ outcome: Outcome) {
         let waiters = entries.withLock { entries in
-            var entry = Entry(ticket: entries[service]?.ticket)
+            var entry = Entry(
+                ticket: entries[service]?.ticket, lastDoubt: entries[service]?.lastDoubt)
             switch outcome {
             case .success(let ticket):
                 entry.ticket = ticket

@@ -79,6 +79,19 @@ def test_servers_renew_their_tickets(realm, secured):
     lose(ensemble, "kill")
 
 
+def test_after_new_keytabs_a_follower_dials_its_leader_again_with_a_new_ticket(realm, secured):
+    """The new keytabs lack the old keys, and have other version numbers than the KDC."""
+    ensemble = secured(config={"initLimit": 1000}).start().wait_ready()
+    eventually(lambda: tickets(realm), 30, "the tickets of all servers for all others")
+    for host in HOSTS:
+        realm.keytab_from_password(f"zookeeper/{host}", 7)
+    seen = [len(server.log) for server in ensemble]
+    print(f"\nwith new keytabs, a killed leader cost {lose(ensemble, 'kill')[1]:.3f} s")
+    logs = [server.log[start:] for server, start in zip(ensemble, seen)]
+    assert any("it refused the Kerberos login" in log for log in logs)
+    assert max(log.count("the leader's link is closed") for log in logs) == 1, "a second election"
+
+
 def test_a_server_names_why_it_cannot_join(realm, secured):
     ensemble = secured().start(1, 2).wait_ready()
     third = ensemble[3]

@@ -44,6 +44,26 @@ struct PeerLogins {
             })
     }
 
+    /// Calls `ended` at the end of a dialed Kerberos login, or at once if there is none.
+    ///
+    /// If the other server refuses the ticket, it may have a new key. Then the connection closes without
+    /// an event, and `redial` is called instead, when the KDC has answered.
+    func afterTicket(
+        on channel: any Channel, at endpoint: Endpoint, ended: @escaping () -> Void,
+        redial: @escaping () -> Void
+    ) {
+        guard let kerberos, let tickets = kerberos.tickets,
+            let login = try? channel.pipeline.syncOperations.handler(type: DialedLoginHandler.self),
+            login.isUnderWay
+        else { return ended() }
+        let loop = channel.eventLoop
+        login.waiter = { isRejected in
+            guard isRejected else { return ended() }
+            let done = kerberos.gate.passing(to: loop) { (_: Void) in redial() }
+            tickets.afterRenewal(of: kerberos.service(at: endpoint)) { done(()) }
+        }
+    }
+
     private func mechanism(at endpoint: Endpoint) -> DialedMechanism? {
         if let kerberos, let tickets = kerberos.tickets {
             let initiator = KerberosInitiator(tickets, kerberos.service(at: endpoint))
@@ -82,6 +102,12 @@ final class DialedLoginHandler: ChannelDuplexHandler {
     ///
     /// It is little, because a login has a time limit.
     private var waiting: [(bytes: ByteBuffer, promise: EventLoopPromise<Void>?)] = []
+    /// Gets the end of the login, and whether the other server has rejected it.
+    fileprivate var waiter: ((_ isRejected: Bool) -> Void)?
+    /// Whether the waiter replaces this connection by another one.
+    private var isReplaced = false
+
+    fileprivate var isUnderWay: Bool { !isOver && !isClosing }
 
     init(
         _ login: DialedMechanism, greetsFirst: Bool, patience: TimeAmount,
@@ -137,7 +163,9 @@ final class DialedLoginHandler: ChannelDuplexHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isOver else { return context.fireChannelRead(data) }
         let bytes = Array(unwrapInboundIn(data).readableBytesView)
-        if let action = login.received(bytes) { perform(action, context) }
+        guard !isClosing, let action = login.received(bytes) else { return }
+        if case .refuse = action { isReplaced = waiter != nil }
+        perform(action, context)
     }
 
     private func perform(_ action: PeerLoginAction, _ context: ChannelHandlerContext) {
@@ -149,6 +177,7 @@ final class DialedLoginHandler: ChannelDuplexHandler {
             isClosing = true
             limit?.cancel()
             refused(reason)
+            if isReplaced { waiter.take()?(true) }
             context.close(promise: nil)
         case .goOn(let rest):
             limit?.cancel()
@@ -158,6 +187,7 @@ final class DialedLoginHandler: ChannelDuplexHandler {
             }
             waiting = []
             context.flush()
+            waiter.take()?(false)
             if !rest.isEmpty { context.fireChannelRead(wrapInboundOut(ByteBuffer(bytes: rest))) }
         }
     }
@@ -167,7 +197,8 @@ final class DialedLoginHandler: ChannelDuplexHandler {
         limit?.cancel()
         for each in waiting { each.promise?.fail(ChannelError.ioOnClosedChannel) }
         waiting = []
-        context.fireChannelInactive()
+        waiter.take()?(false)
+        if !isReplaced { context.fireChannelInactive() }
     }
 }
 

@@ -32,6 +32,8 @@ final class PeerTransport {
     private let security: PeerSecurity?
     /// The logins; nil if servers do not log in.
     private let logins: PeerLogins?
+    /// The link to the leader that has had its second dial, with a new Kerberos ticket.
+    private var redialed: LinkID?
     private var channels: [LinkID: any Channel] = [:]
     private var unflushed: Set<LinkID> = []
     /// The last large packet, which is often the next one for another link.
@@ -285,8 +287,13 @@ final class PeerTransport {
         switch result {
         case .success(let channel):
             adopt(channel, link, port, .dialed(endpoint), refusal)
-            host.tell {
-                port == .election ? $0.electionDialed(link, $1) : $0.quorumDialed(link, $1)
+            guard port != .election else { return host.tell { $0.electionDialed(link, $1) } }
+            let report = { [host] in host.tell { $0.quorumDialed(link, $1) } }
+            guard let logins, link != redialed else { return report() }
+            logins.afterTicket(on: channel, at: endpoint, ended: report) { [self] in
+                guard channels.removeValue(forKey: link) != nil else { return }
+                redialed = link
+                dial(link, endpoint, port)
             }
         case .failure:
             host.tell {
