@@ -28,7 +28,7 @@ package struct ExternalRecovery {
                     + "instead of its directory")
         }
         (self.servers, self.request, self.output) = (servers, request, output)
-        let answers = request.isCopy ? (false, []) : servers.ask()
+        let answers = request.isCopy ? NamedServers.Answers() : servers.ask()
         let disaster = LostMajority(
             inForce: servers.inForce, remains: servers.disks.remains, isServing: answers.isServing,
             answering: request.restarted == nil ? Set(answers.running.keys) : [])
