@@ -30,4 +30,4 @@ def test_each_command_is_a_target_of_the_makefile():
 
 def test_the_changelog_begins_with_the_version_of_the_program():
     version = subprocess.run([places.aviary_binary(), "--version"], text=True, capture_output=True).stdout.strip()
-    assert re.search(r"^## (.*)", (places.ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[1] == version
+    assert re.search(r"^## (?!Unreleased)(.*)", (places.ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[1] == version
