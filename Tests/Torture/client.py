@@ -144,6 +144,8 @@ class Client(threading.Thread):
                 answers.append((start, time.monotonic_ns(), reply))
         except LOST:
             self.drop()
+        # After a reset of the connection, sending fails too.
+        sent += [(start, None)] * (len(requests) - len(sent))
         return answers + [(start, None, None) for start, _ in sent[len(answers):]]
 
     def keep(self, kind, answer, **more):
