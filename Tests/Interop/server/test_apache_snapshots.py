@@ -10,6 +10,7 @@ import subprocess
 import threading
 from collections.abc import Callable
 from typing import Any
+from unittest import mock
 
 import pytest
 from kazoo.exceptions import KazooException, NoAuthError
@@ -44,6 +45,23 @@ def tree_of(server: Server) -> dict[str, Any]:
         return found
     finally:
         session.close()
+
+
+def after_expiry(tree: dict[str, Any]) -> dict[str, Any]:
+    """Returns the tree that remains when all sessions have expired."""
+    left = dict(tree)
+    for path in tree.keys() - set(mixed_writes.FILLERS):
+        if not tree[path][1].ephemeralOwner:
+            continue
+        size, parent = left.pop(path)[1].dataLength, path.rpartition("/")[0]
+        data, stat, acl = left[parent]
+        left[parent] = data, stat._replace(cversion=stat.cversion + 1, numChildren=stat.numChildren - 1, pzxid=mock.ANY), acl
+        if (usage := f"/zookeeper/quota/{path.split('/')[1]}/zookeeper_stats") in left:
+            data, stat, acl = left[usage]
+            count, total = (int(each.partition(b"=")[2]) for each in data.split(b","))
+            data = b"count=%d,bytes=%d" % (count - 1, total - size)
+            left[usage] = data, stat._replace(dataLength=len(data)), acl
+    return left
 
 
 class Trial:
@@ -90,7 +108,7 @@ class Trial:
             copying.terminate()
             copying.wait()
         assert "cannot be read" not in joiner.log and "differs" not in joiner.log, joiner.log
-        self.compare(self.restored(backup), wanted, "the backup")
+        self.compare(self.restored(backup), after_expiry(wanted), "the backup")
         self.end(joiner)
         for snapshot in self.snapshots_after(before)[-snapshot_count:]:
             self.open(snapshot, wanted)
@@ -120,7 +138,7 @@ class Trial:
         (server.data / "version-2").mkdir()
         for file in [snapshot, *logs[first:]]:
             shutil.copy(file, server.data / "version-2")
-        self.compare(self.restored(server.data), wanted, f"the restore of {snapshot.name}")
+        self.compare(self.restored(server.data), after_expiry(wanted), f"the restore of {snapshot.name}")
         self.compare(server, wanted, f"the start from {snapshot.name}")
 
     def restored(self, source: pathlib.Path) -> Server:
