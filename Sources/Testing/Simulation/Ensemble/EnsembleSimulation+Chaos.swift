@@ -70,14 +70,7 @@ extension EnsembleSimulation {
             network.slowDown(from: host, to: other, .slowLink(&random))
         case .slowDisk:
             server.syncTime = random.chance(1, in: 2) ? 100...1000 : 5000...200_000
-        case .pause:
-            count("pause")
-            let longest: Int64 = random.chance(1, in: 2) ? 250_000 : 2_500_000
-            let pause = random.number(5000...longest)
-            // Others notice the pause of a leader most.
-            let paused = random.chance(1, in: 2) ? random.pick(leaders) ?? host : host
-            servers[paused].stoppedUntil = now + pause
-            stands(paused, for: pause)
+        case .pause: freeze(host, &random)
         case .snapshot:
             guard let replica = server.replica, server.stoppedUntil <= now else { return }
             server.download = server.download ?? (try? replica.beginDownload(moment(host)))
@@ -92,6 +85,16 @@ extension EnsembleSimulation {
         case .lostFiles: loseFiles(host, &random)
         case .clockJump: server.clockError = random.number(-100_000...100_000)
         }
+    }
+
+    private func freeze(_ host: Int, _ random: inout SeededGenerator) {
+        count("pause")
+        let longest: Int64 = random.chance(1, in: 2) ? 250_000 : 2_500_000
+        let pause = random.number(5000...longest)
+        // Others notice the pause of a leader most.
+        let paused = random.chance(1, in: 2) ? random.pick(leaders) ?? host : host
+        servers[paused].stoppedUntil = now + pause
+        stands(paused, for: pause)
     }
 
     var leaders: [Int] {

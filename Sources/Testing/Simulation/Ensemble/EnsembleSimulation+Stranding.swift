@@ -33,6 +33,8 @@ extension EnsembleSimulation {
     /// Parts a server from the others, alone or with the leader.
     func cutOff(_ host: Int, _ random: inout SeededGenerator) {
         count("cut off")
+        // Sessions expire only if the others are a majority.
+        if random.chance(1, in: 2) { healNetwork() }
         let apart = [host] + (random.chance(1, in: 2) ? leaders : [])
         for one in apart {
             for other in servers.indices where !apart.contains(other) {
@@ -40,8 +42,8 @@ extension EnsembleSimulation {
                 network.block(from: other, to: one)
             }
         }
-        guard random.chance(1, in: 3) else { return }
-        queue.schedule(.stranded(host: host, .frozen), at: now + random.number(0...600_000))
+        guard random.chance(1, in: 2) else { return }
+        queue.schedule(.stranded(host: host, .frozen), at: now + random.number(250_000...600_000))
     }
 
     func goOn(_ step: StrandedStep, _ host: Int) {

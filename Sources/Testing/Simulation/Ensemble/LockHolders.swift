@@ -45,10 +45,10 @@ final class LockHolders {
     init(_ ensemble: EnsembleSimulation, random: SeededGenerator) {
         self.ensemble = ensemble
         self.random = random
-        for number in 0..<6 {
+        for number in 0..<9 {
             // Two to five ticks: 4 to 10 s with the usual `tickTime`.
             let timeout = self.random.number(2...5) * EnsembleSimulation.tickTime * 1000
-            let interval = number % 2 == 0 ? timeout / 3 : timeout / 10
+            let interval = number % 3 == 0 ? timeout / 3 : timeout / 10
             holders.append(
                 Holder(host: LockHolders.firstHost + number, timeout: timeout, interval: interval))
         }
