@@ -32,7 +32,10 @@ extension EnsembleSimulation {
         count("silent leader replaced")
         if network.isImpaired { impairedUntil = now + Self.aftermath }
         let leader = servers.first {
-            guard case .leading = $0.replica?.currentRole else { return false }
+            // After its own pause, a server can leave a leader that has begun a later epoch.
+            guard case .leading(let epoch) = $0.replica?.currentRole,
+                epoch == servers[host].disk?.currentEpoch
+            else { return false }
             return text.contains("server \($0.id):") && $0.excusedUntil < now
         }
         guard let leader, impairedUntil < now else { return }
