@@ -6,7 +6,7 @@ import Testing
 
 /// Crash points that few runs reach, with seeds from `simulate --power-losses --first 5000 --seeds 1000`.
 private let rare: [CrashPoint: UInt64] = [
-    CrashPoint(.remove, .snapshot, .starting): 5002,
+    CrashPoint(.remove, .snapshot, .starting): 5127,
     CrashPoint(.truncate, .log, .recovering): 5013,
     CrashPoint(.sync, .log, .recovering): 5013,
     CrashPoint(.remove, .log, .recovering): 5094,
