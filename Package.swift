@@ -5,6 +5,7 @@ import PackageDescription
 func dependencies(_ names: [String]) -> [Target.Dependency] {
     let packages = [
         "ArgumentParser": "swift-argument-parser", "Crypto": "swift-crypto",
+        "CryptoExtras": "swift-crypto",
         "DequeModule": "swift-collections", "HeapModule": "swift-collections",
         "NIOSSL": "swift-nio-ssl", "SwiftASN1": "swift-asn1",
         "X509": "swift-certificates",
@@ -49,8 +50,10 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.1"),
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.2"),
-        .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
+        // TLSEngine.swift and MovingLoop.swift rely on how these two work inside. Run `make test-all`
+        // before you allow a later minor version.
+        .package(url: "https://github.com/apple/swift-nio.git", .upToNextMinor(from: "2.101.2")),
+        .package(url: "https://github.com/apple/swift-nio-ssl.git", .upToNextMinor(from: "2.37.6")),
     ],
     targets: [
         // MARK: Base: encodings, formats and the operating system
@@ -131,8 +134,8 @@ let package = Package(
         module(
             "Server/Certificates",
             [
-                "AviaryRecords", "Configuration", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "SystemCalls", "X509",
+                "AviaryRecords", "Configuration", "Crypto", "CryptoExtras", "NIOConcurrencyHelpers",
+                "NIOCore", "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "SystemCalls", "X509",
             ]),
         // The login of a client, from a JAAS file; and krb5.conf, also for servers
         module("Server/ClientLogins", ["AviaryClient", "Configuration", "Storage", "SystemCalls"]),

@@ -19,11 +19,8 @@ struct CertificateTrust: Sendable {
     /// All certificates of the trust store, as DER.
     private let trusted: Set<[UInt8]>
     private let issuers: [ChainCertificate]
-    /// Whether all certificates of the trust store can be read here.
-    ///
-    /// If not, the TLS library must decide, because it also knows keys of fewer than 2048 bits and
-    /// signatures with RSASSA-PSS.
-    let isWhole: Bool
+    /// Whether all certificates of the trust store can be read here. The others issue nothing.
+    private let isWhole: Bool
 
     init(_ trusted: [NIOSSLCertificate]) {
         self.trusted = Set(trusted.compactMap { try? $0.toDERBytes() })

@@ -40,7 +40,6 @@ package enum ClientTLS {
     ) -> (@Sendable ([NIOSSLCertificate]) async -> String?)? {
         guard case .certificates(let trusted) = configuration.trustRoots else { return nil }
         let trust = CertificateTrust(trusted)
-        guard trust.isWhole else { return nil }
         let checksHost = configuration.certificateVerification == .fullVerification
         return { shown in
             let reason = await trust.refusal(

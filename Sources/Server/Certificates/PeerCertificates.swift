@@ -58,7 +58,7 @@ package struct PeerCertificates: Sendable {
         let role = isDialing ? stores.dialing : stores.accepting
         let trusted = (isDialing ? other.stores.accepting : other.stores.dialing).trusted
         // Otherwise the TLS library decides.
-        guard let trust = trusted.map(CertificateTrust.init), trust.isWhole else { return nil }
+        guard let trust = trusted.map(CertificateTrust.init) else { return nil }
         let rules = other.settings
         let checksHost = rules.verifiesHost && (!isDialing || rules.verifiesClientHost != false)
         if let reason = await trust.refusal(

@@ -60,7 +60,7 @@ package final class TLSContext: Sendable {
         _ refusal: CertificateRefusal
     ) -> NIOSSLServerHandler {
         let contexts = state.withLockedValue(\.contexts)
-        guard let trust = contexts.acceptingTrust, trust.isWhole || hosts != nil else {
+        guard let trust = contexts.acceptingTrust else {
             return NIOSSLServerHandler(context: contexts.accepting)
         }
         let host = hosts.map {
@@ -82,7 +82,7 @@ package final class TLSContext: Sendable {
         // server name.
         let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
         let name = isAddress ? nil : host
-        guard let trust = contexts.dialingTrust, trust.isWhole else {
+        guard let trust = contexts.dialingTrust else {
             return try NIOSSLClientHandler(context: contexts.dialing, serverHostname: name)
         }
         let key = settings.verifiesHost ? prefix + "hostnameVerification" : nil
@@ -145,9 +145,9 @@ package final class TLSContext: Sendable {
         var dialing = try configuration(stores.dialing, settings, prefix)
         let trust = stores.dialing.trusted.map(CertificateTrust.init)
         // A dialed server always shows a certificate. The settings decide whether it must contain
-        // the host. `HostCheck` checks that if there is a trust store that can be read.
+        // the host. `HostCheck` checks that if there is a trust store.
         dialing.certificateVerification =
-            settings.verifiesHost && trust?.isWhole != true
+            settings.verifiesHost && trust == nil
             ? .fullVerification : .noHostnameVerification
         // A machine need not have CAs of its own, and a server that only accepts needs none.
         if trust == nil, (try? NIOSSLContext(configuration: dialing)) == nil {

@@ -1,5 +1,7 @@
 """CAs with constraints: for each kind a chain that meets it and one that violates it, at Aviary and at Apache ZooKeeper."""
 import dataclasses
+import functools
+import ssl
 
 import pytest
 
@@ -14,17 +16,21 @@ UPN = "otherName:1.3.6.1.4.1.311.20.2.3;UTF8:"
 ONE, TWO, ANY = (f"certificatePolicies=critical,{oid}\n" for oid in ("1.2.3.1", "1.2.3.2", "2.5.29.32.0"))
 REQUIRE, MAP = "policyConstraints=critical,requireExplicitPolicy:", "policyMappings=critical,1.2.3.1:1.2.3.2\n"
 CA = "basicConstraints=critical,CA:TRUE"
+RSA, PSS = "RSA -pkeyopt rsa_keygen_bits:", "-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest"
 
 
 @dataclasses.dataclass
 class Chain:
-    """The extensions of the CAs below a root, and of a client. `refusal` is a part of the log line."""
+    """The extensions of the CAs below a root, and of a client. `refusal` is a part of the log line. `key` and `signature` are the root's."""
     issuers: list[str]
     client: str = ""
     refusal: str | None = None
     subject: str = "/O=Corp/CN=an application"
     serial: int = 7
     root: str = ""
+    key: str = "EC -pkeyopt ec_paramgen_curve:P-256"
+    signature: str = ""
+    forged: bool = False
 
 
 def named(constraint, name, refusal=None, **more):
@@ -81,6 +87,12 @@ CHAINS = [
     Chain([], "extendedKeyUsage=serverAuth,serverAuth", "clientAuth"),
     Chain(["keyUsage=DER:0303000600"], "keyUsage=DER:0303008000"),
     Chain([], "keyUsage=DER:0303002000", ""),
+    # The trust store has these CAs too, and they weaken no check of the others.
+    *(named(CORP, name, refusal, key=key, signature=signature)
+      for key, signature in ((RSA + "1024", ""), (RSA + "2048", "-sha512"), (RSA + "2048", PSS), (RSA + "2048", f"-sha384 {PSS}"))
+      for name, refusal in (("DNS:a.corp.test", None), ("DNS:a.other.test", NAMES))),
+    *(Chain([], "", "has not signed it", key=RSA + "2048", signature=signature, forged=True) for signature in ("-sha512", PSS)),
+    Chain([], "", "in a supported form", key=RSA + "768"),
     # Java ignores the constraints of a CA in the trust store.
     Chain([], subject="/CN=app", root=f"nameConstraints=critical,{CORP}"),
     Chain([], "subjectAltName=DNS:other.test", NAMES, root=f"nameConstraints=critical,{CORP}"),
@@ -91,26 +103,33 @@ CHAINS = [
 
 def issue(folder, chains):
     """Returns the trust store, and the files (chain, key) of each client."""
-    keys = [folder / f"{level}.key" for level in range(4)]
-    for key in keys:
-        run("openssl", "ecparam", "-genkey", "-noout", "-name", "prime256v1", "-out", key)
+    @functools.cache
+    def new_key(kind, level):
+        key = folder / f"{level}-{kind.rpartition(':')[2]}.key"
+        run("openssl", "genpkey", "-algorithm", *kind.split(), "-out", key)
+        return key
     made, roots, clients = {}, set(), []
     for number, chain in enumerate(chains):
         levels = [each if "basicConstraints" in each else f"{CA}\n{each}" for each in (chain.root, *chain.issuers)]
         levels.append(f"basicConstraints=CA:FALSE\n{chain.client}")
+        keys = [new_key(Chain.key if level else chain.key, level) for level in range(len(levels))]
         files = []
         for level, extensions in enumerate(levels):
             subject = chain.subject if level == len(levels) - 1 else None
-            file = made.setdefault((*files, extensions, subject, chain.serial), folder / f"{number}-{level}.crt")
+            file = made.setdefault((*files, extensions, subject, chain.serial, chain.key, chain.signature), folder / f"{number}-{level}.crt")
             if not file.exists():
                 (folder / "ext").write_text(f"[own]\n{extensions}\n[corp]\nO=Corp\n")
                 signer = ["-CA", files[-1], "-CAkey", keys[level - 1]] if files else []
                 run("openssl", "req", "-x509", "-key", keys[level], *signer, "-subj", subject or f"/O=Corp/CN=CA {file.stem}", "-days", 90,
+                    *(chain.signature.split() if level < 2 else []),
                     "-set_serial", chain.serial, "-config", folder / "ext", "-extensions", "own", "-out", file)
             files.append(file)
         roots.add(files[0].read_text())
         clients.append((folder / f"{number}.pem", keys[len(files) - 1]))
-        clients[-1][0].write_text("".join(each.read_text() for each in files[:0:-1]))
+        shown = "".join(each.read_text() for each in files[:0:-1])
+        if chain.forged:
+            shown = ssl.DER_cert_to_PEM_cert(ssl.PEM_cert_to_DER_cert(shown).replace(b"an application", b"administrators"))
+        clients[-1][0].write_text(shown)
     (folder / "trust.pem").write_text("".join(roots))
     return folder / "trust.pem", clients
 

@@ -1,4 +1,5 @@
 import Foundation
+import NIOSSL
 import Testing
 
 @testable import Certificates
@@ -28,6 +29,17 @@ struct CertificateTrustTests {
         let far = try TestCertificate("zk", by: middle)
         #expect(try await refusal(far, middle, trusting: [root]) == nil)
         #expect(try await refusal(far, trusting: [middle]) == nil)
+    }
+
+    @Test func `a CA may say in full that an extension is not critical`() async throws {
+        let root = try TestCertificate("root", isAuthority: true)
+        let bytes = try root.shown.toDERBytes()
+        let changed = bytes.replacing([29, 19, 1, 1, 255], with: [29, 19, 1, 1, 0])
+        try #require(changed != bytes)
+        let trust = CertificateTrust([try NIOSSLCertificate(bytes: changed, format: .der)])
+        let own = try TestCertificate("zk", by: root).shown
+        let now = Int64(Date().timeIntervalSince1970)
+        #expect(await trust.refusal(of: [own], as: .client, now: now) == nil)
     }
 
     @Test func `a certificate may have the same name as its issuer`() async throws {

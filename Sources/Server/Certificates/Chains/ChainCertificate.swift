@@ -1,3 +1,4 @@
+import CryptoExtras
 import NIOSSL
 import SwiftASN1
 import X509
@@ -19,38 +20,42 @@ struct ChainCertificate: Sendable {
         var oid: ASN1ObjectIdentifier { [2, 5, 29, rawValue] }
     }
 
-    /// The fields; the serial number is not the true one.
+    /// The fields. The serial number, an RSA key and its algorithm are not the true ones.
     let certificate: Certificate
     /// The same certificate in the TLS library, which knows its dates.
     let original: NIOSSLCertificate
-    /// The bytes that the issuer has signed.
-    private let signed: [UInt8]
+    /// The certificate as its issuer has signed it.
+    private let whole: ASN1Node
+    /// The `SubjectPublicKeyInfo`.
+    private let key: ASN1Node
+    private let rsaKey: RSASignatures.Key?
 
     init(_ original: NIOSSLCertificate) throws {
-        var bytes = try original.toDERBytes()
-        let body = try DER.parse(bytes).child(0)
-        // The parser refuses negative serial numbers, which some CAs issue.
-        let serial = try body.children().first { $0.identifier == .integer }
-        if let place = try serial?.bytes().indices.first { bytes[place] = 1 }
-        self.certificate = try Certificate(derEncoded: bytes)
         self.original = original
-        self.signed = Array(body.encodedBytes)
+        self.whole = try DER.parse(original.toDERBytes())
+        let fields = try CertificateFields(whole)
+        self.key = fields.key
+        self.rsaKey =
+            try fields.hasRSAKey ? .init(unsafeDERRepresentation: fields.key.encodedBytes) : nil
+        self.certificate = try Certificate(derEncoded: fields.forStrictParser())
     }
 
     var name: String { LogText.short("\(certificate.subject)") }
     var isSelfIssued: Bool { certificate.subject == certificate.issuer }
 
     func hasIssued(_ other: ChainCertificate) -> Bool {
-        certificate.subject == other.certificate.issuer
-            && certificate.publicKey.isValidSignature(
-                other.certificate.signature.rawRepresentation, for: other.signed,
-                signatureAlgorithm: other.certificate.signatureAlgorithm)
+        guard certificate.subject == other.certificate.issuer else { return false }
+        if let rsaKey { return (try? RSASignatures.isValid(other.whole, by: rsaKey)) == true }
+        guard let signed = try? other.whole.child(0).encodedBytes else { return false }
+        return certificate.publicKey.isValidSignature(
+            other.certificate.signature.rawRepresentation, for: Array(signed),
+            signatureAlgorithm: other.certificate.signatureAlgorithm)
     }
 
     /// Whether both have the same names and key, so that a chain with both would be a loop.
     func repeats(_ other: ChainCertificate) -> Bool {
         certificate.subject == other.certificate.subject
-            && certificate.publicKey == other.certificate.publicKey
+            && key.encodedBytes == other.key.encodedBytes
             && self[.alternativeNames]?.value == other[.alternativeNames]?.value
     }
 
