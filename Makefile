@@ -13,8 +13,9 @@ SAME_BYTES := SWIFT_DETERMINISTIC_HASHING=1 $(if $(word 2,$(CURDIR)),,CCC_OVERRI
 # The builds of the tests check that no two accesses to a variable overlap. This takes a third of the instructions of a request, so a
 # release leaves it out. One form of diagnostics: a build in a terminal and one without would not share their results.
 CHECKED := $(SAME_BYTES) swift build -c release --static-swift-stdlib --no-color-diagnostics
-# Nothing looks up the symbols of the program, and their table is a tenth of its size.
-RELEASE := $(CHECKED) -Xswiftc -enforce-exclusivity=unchecked $(if $(filter Linux,$(shell uname)),-Xlinker --no-export-dynamic)
+# Nothing looks up the symbols of the program, and their table is a tenth of its size. With `-z now`, the loader makes its table
+# of function addresses read-only.
+RELEASE := $(CHECKED) -Xswiftc -enforce-exclusivity=unchecked $(if $(filter Linux,$(shell uname)),-Xlinker --no-export-dynamic -Xlinker -z -Xlinker now)
 # Most of the time of a build goes into optimization and debug information. A debug build would have the mutants, and compile file by file.
 QUICK := swift build -c release --scratch-path .build/quick -debug-info-format none -Xswiftc -Onone -Xcc -O0
 # Processes of one thread each, which need not count references atomically.
@@ -73,11 +74,17 @@ pictures: build ## the README's output of 'aviary up' and its picture of the con
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python Tests/pictures.py
 
-test: libraries ## what a change needs: style, unit tests, simulated ensembles, real servers with real clients
-	Tests/run.py quick
+test: libraries ## something of every part: style, unit tests, simulated ensembles, real servers with real clients
+	Tests/run.py first
 
-test-all: libraries ## the same with all long proofs, against the release
-	Tests/run.py all
+test-rest: libraries ## the other quick tests; a change must pass them too
+	Tests/run.py rest
+
+test-all: libraries ## both, and all long proofs, against the release; a second call runs only what has not passed
+	Tests/run.py all $(STAGES)
+
+test-release: libraries ## before a release: the tests that compile a clone
+	Tests/run.py builds
 
 platforms: libraries ## type-check all sources for macOS on arm64, on Linux
 	@Tests/run.py platforms
@@ -134,4 +141,4 @@ bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='-
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libraries build quick pictures package release-tools release checksums draft up test test-all platforms lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench
+.PHONY: help libraries build quick pictures package release-tools release checksums draft up test test-rest test-all test-release platforms lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench

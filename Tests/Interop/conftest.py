@@ -9,6 +9,7 @@ import zlib
 
 import pytest
 
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.insert(0, str(pathlib.Path(__file__).parent / "conformance"))
 
@@ -19,10 +20,10 @@ if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
 # Pytest explains a failed `assert` only in modules that it rewrites.
 pytest.register_assert_rewrite("harness")
 
-from harness import clients, logs, places  # noqa: E402
+from harness import clients, logs, places, selection  # noqa: E402
 from harness.backups import backup  # noqa: E402, F401  (each F401 marks fixtures)
 from harness.budget import budget  # noqa: E402
-from harness.cluster import cluster, module_cluster  # noqa: E402, F401
+from harness.cluster import cluster, module_cluster, pytest_sessionfinish  # noqa: E402, F401
 from harness.ensemble import Ensemble  # noqa: E402
 from harness.image import module_engine  # noqa: E402, F401
 from harness.realm import realm  # noqa: E402, F401
@@ -31,6 +32,8 @@ from harness.server import Server  # noqa: E402
 from harness.services import machine  # noqa: E402, F401
 from harness.ssh import launcher, machines  # noqa: E402, F401
 from harness.swift_build import build  # noqa: E402, F401
+
+pytest_plugins = ["harness.skips"]
 
 # Tests and servers share few processors. A leader that waits for one must not lose its followers, and with them the test's sessions.
 Server.OURS = {"aviary.leaderTimeoutMs": 3000}
@@ -42,42 +45,14 @@ def pytest_addoption(parser):
     parser.addoption("--under-test", default="aviary", choices=("aviary", "apache"),
                      help="what stands where Aviary's servers stand; `apache` proves the tests themselves")
     parser.addoption("--seeds", default="7", metavar="FIRST-LAST", help="random programs to compare, in test_conformance_live.py")
-    parser.addoption("--part", default="all", help="quick: without the tests of long.txt; 3/10: of those the third tenth; all")
+    parser.addoption("--part", default="all", choices=selection.PARTS, help="quick is first and rest; all is quick and long")
+    parser.addoption("--stage", choices=selection.STAGES, help="only the tests of this stage of Tests/run.py")
     parser.addoption("--operations", type=int, default=1000, help="how many requests each of them has")
 
 
-def long_tests(items):
-    """Returns the tests that long.txt names, and the lines of long.txt that match no test."""
-    found = {}
-    for line in (pathlib.Path(__file__).parent / "long.txt").read_text().splitlines():
-        if line and not line.startswith("#"):
-            found[line] = [item for item in items if item.nodeid.rpartition("/")[2] == line or item.nodeid.rpartition("/")[2].startswith(line + "[")]
-    return [item for item in items if any(item in each for each in found.values())], [line for line, each in found.items() if not each]
-
-
-def choose(config, items):
-    """Keeps only the tests of the requested part."""
-    part = config.getoption("--part")
-    if part == "all":
-        return
-    whole = {item.path for item in items}
-    long, stale = long_tests(items)
-    if part == "quick":
-        wanted = [item for item in items if item not in long]
-        missing = whole - {item.path for item in wanted}
-        # Only a run of all folders can tell that a line matches no test.
-        all_folders = {path.parent for path in whole} == {path.parent for path in places.INTEROP.glob("*/test_*.py")}
-        if missing or stale and all_folders:
-            raise pytest.UsageError(f"long.txt leaves no quick test of {sorted(map(str, missing))}, or names tests that are not there: {stale}")
-    else:
-        number, count = map(int, part.split("/"))
-        wanted = long[number - 1::count]
-    config.hook.pytest_deselected(items=[item for item in items if item not in wanted])
-    items[:] = wanted
-
-
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
-    choose(config, items)
+    selection.choose(config, items)
     if config.getoption("--under-test") == "aviary":
         places.aviary_binary()  # without a binary, fail once here and not in every test
         return

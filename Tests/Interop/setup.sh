@@ -11,6 +11,7 @@ kazoo=2.11.0
 pytest=9.0.1
 xdist=3.9.0
 ruff=0.17.8
+mypy=2.5.0
 # The schemas that Kubernetes publishes, for the manifests that are rendered.
 kubernetes=1.37.0
 # The browser of the console's tests, and the checker of accessibility, which travels inside this release of another package.
@@ -78,7 +79,7 @@ system_packages() {
 }
 
 virtual_environment() {
-    local wanted=("kazoo[test,sasl]==$kazoo" "pytest==$pytest" "pytest-xdist==$xdist" "ruff==$ruff"
+    local wanted=("kazoo[test,sasl]==$kazoo" "pytest==$pytest" "pytest-xdist==$xdist" "ruff==$ruff" "mypy==$mypy"
         "pyOpenSSL==$openssl" "kubernetes-validate==$kubernetes" "opentelemetry-proto==$opentelemetry"
         "selenium==$selenium" "testcontainers==$testcontainers" "kerberos==$kerberos")
     local checker="axe-playwright-python==$axe"

@@ -1,5 +1,6 @@
 """A real Kubernetes with three nodes and a DNS cache of 30 s (kubernetes/cluster.sh), and the ensembles that tests install there."""
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
@@ -23,6 +24,8 @@ IMAGE = {"Env": ["PATH=/usr/local/bin:/bin", "container=oci"], "User": "1000:100
          "Entrypoint": ["aviary", "entrypoint"], "Cmd": ["zkServer.sh", "start-foreground"]}
 # The words that run a command in the cluster's network.
 INSIDE = [str(FILES / "cluster.sh"), "exec", str(FOLDER)]
+# It exists if this run has started the cluster. Workers inherit the variable.
+STARTED = FOLDER / "state" / os.environ.setdefault("AVIARY_TEST_RUN", uuid.uuid4().hex)
 
 
 def say(line: str) -> None:
@@ -57,14 +60,24 @@ def add_image(binary: str, *names: str) -> None:
             script("image", name, root, json.dumps(IMAGE))
 
 
+def prepare() -> None:
+    if not obstacle():
+        script("install")
+
+
+def start() -> None:
+    """Starts a cluster that has the binary under test as aviary:VERSION and aviary:new. It replaces one that a killed run has left."""
+    script("down")
+    script("up")
+    version = re.search("^appVersion: (.*)", (CHART / "Chart.yaml").read_text(), re.M)
+    assert version
+    add_image(places.aviary_binary(), f"aviary:{version[1]}", "aviary:new")
+
+
 @contextlib.contextmanager
 def running() -> Iterator[None]:
-    """Runs a cluster that has the binary under test as aviary:VERSION and aviary:new."""
-    script("up")
     try:
-        version = re.search("^appVersion: (.*)", (CHART / "Chart.yaml").read_text(), re.M)
-        assert version
-        add_image(places.aviary_binary(), f"aviary:{version[1]}", "aviary:new")
+        start()
         yield
     finally:
         script("down")
@@ -156,7 +169,7 @@ class Namespace:
     def kill(self, ordinal: int) -> None:
         """Kills the server of a pod, without the API server."""
         self.run("sh", "-c", f"for pid in $(pgrep -f '^aviary entrypoint'); do grep -qz '^HOSTNAME={self.pod(ordinal)}$' /proc/$pid/environ "
-                 "&& kill -9 $pid; done", check=False)
+                 f"&& grep -qF .{self.namespace}.svc /proc/$pid/root/etc/hosts && kill -9 $pid; done", check=False)
 
     def writer(self) -> "Writer":
         self.writers.append(Writer(self))
@@ -210,11 +223,24 @@ class Writer:
 
 
 @pytest.fixture(scope="module")
-def module_cluster() -> Iterator[None]:
+def module_cluster() -> None:
+    """All tests of a run share one cluster, also those of other workers. A test that disturbs it needs the marker `alone`."""
     if reason := obstacle():
         pytest.skip(reason)
-    with running():
-        yield
+    FOLDER.mkdir(parents=True, exist_ok=True)
+    with open(FOLDER / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not STARTED.exists():
+            with contextlib.ExitStack() as after_failure:
+                after_failure.callback(script, "down")
+                start()
+                STARTED.touch()
+                after_failure.pop_all()
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    if not hasattr(session.config, "workerinput") and os.path.exists(STARTED):
+        script("down")
 
 
 @pytest.fixture

@@ -176,6 +176,7 @@ def test_the_doctor_renews_expired_certificates_and_a_lost_ca_has_a_way_out(avia
     assert pids(aviary) == before
 
 
+@pytest.mark.early
 @pytest.mark.budget(1500)
 def test_twenty_renewals_and_two_new_cas_under_load(aviary: Launcher, tmp_path) -> None:  # noqa: F811
     """The launcher is killed after each step that it announces. A move of the leader makes all connections anew."""

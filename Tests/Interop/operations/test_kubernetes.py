@@ -21,7 +21,7 @@ from harness.cluster import Namespace, say
 from harness.manifests import render
 from harness.waiting import eventually
 
-pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(900)]
+pytestmark = [pytest.mark.ours, pytest.mark.budget(900)]
 ROLLS = int(os.environ.get("ROLLS", 3))
 Install = Callable[..., None]
 
@@ -108,6 +108,7 @@ def test_install_and_rolls(cluster: Namespace) -> None:
     writer.check()
 
 
+@pytest.mark.alone
 def test_leader_is_deleted_evicted_and_drained(three: Namespace) -> None:
     writer = three.writer()
     assert len({each["spec"]["nodeName"] for each in three.pods().values()}) == 3
@@ -263,6 +264,7 @@ def test_commands_in_a_pod_mean_its_ensemble(three: Namespace) -> None:
     assert "created" in three.aviary(0, "history", "/seen", "--data", copy)
 
 
+@pytest.mark.alone
 def test_ensemble_serves_without_the_api_server(three: Namespace) -> None:
     writer, leader, before = three.writer(), three.leader(), three.starts()
     addresses = [each["status"]["podIP"] for each in three.pods().values()]

@@ -9,7 +9,7 @@ from harness.chart import template
 from harness.cluster import Namespace, say
 from harness.waiting import eventually
 
-pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(1200)]
+pytestmark = [pytest.mark.ours, pytest.mark.budget(1200)]
 
 
 def certify(cluster: Namespace, folder: pathlib.Path, name: str) -> dict:
@@ -92,6 +92,7 @@ def test_running_release_is_closed_and_stays_manageable(cluster: Namespace, tmp_
     writer.check()
 
 
+@pytest.mark.alone
 def test_one_value_closes_a_release_and_its_ca_can_be_replaced(cluster: Namespace, tmp_path: pathlib.Path) -> None:
     def restart_all() -> None:
         cluster.kubectl("delete", "pod", "-l", "app.kubernetes.io/instance=zk,app.kubernetes.io/name=zookeeper")

@@ -1,12 +1,12 @@
 """What `make test` does on macOS, as far as Linux can show it."""
 from __future__ import annotations
 
-import runpy
 import subprocess
 from typing import Any
 
 import pytest
 from harness import places
+from runner import plans
 
 pytestmark = pytest.mark.ours
 
@@ -14,14 +14,14 @@ TESTS = places.ROOT / "Tests"
 
 
 def stages(part: str, system: str) -> dict[str, Any]:
-    return {stage.name: stage for stage in runpy.run_path(str(TESTS / "run.py"))["stages"](part, system)}
+    return {stage.name: stage for stage in plans.plan(part, system)}
 
 
-@pytest.mark.parametrize("part", ["quick", "all"])
+@pytest.mark.parametrize("part", ["first", "all"])
 def test_a_mac_runs_what_needs_no_linux_and_names_the_rest(part: str) -> None:
     mac, linux = stages(part, "darwin"), stages(part, "linux")
     running = {name for name, stage in mac.items() if not stage.needs_linux}
-    assert running == {"build", "unit tests", "style", "smoke"}
+    assert running == {"build", "unit", "style", "smoke", *(["simulations"] if part == "all" else [])}
     assert all(set(mac[name].needs) <= running for name in running)
     assert mac.keys() - {"smoke"} == linux.keys()
     for name in mac.keys() - running:

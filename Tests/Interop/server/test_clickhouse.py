@@ -3,7 +3,6 @@
 # ruff: noqa: F811
 import contextlib
 import re
-import runpy
 import struct
 from concurrent.futures import ThreadPoolExecutor
 
@@ -11,7 +10,7 @@ import pytest
 from kazoo.exceptions import NoAuthError
 from kazoo.security import READ_ACL_UNSAFE
 
-from harness import places, trees
+from harness import trees
 from harness.clickhouse import Bucket, ClickHouse, QueryError
 from harness.launcher import aviary  # noqa: F401  (a fixture)
 from harness.recorder import Recorder
@@ -117,13 +116,6 @@ class Work:
         view = self.sql("SELECT uuid FROM system.view_refreshes")
         assert client.get_children(f"/clickhouse/tables/{view}/s1/replicas") == ["r1"]
         assert "keeper" not in client.get_children("/")
-
-
-def test_only_long_runs_install_clickhouse():
-    stages = runpy.run_path(str(places.ROOT / "Tests" / "run.py"))["linux_stages"]
-    for part in ("quick", "all", "3/10"):
-        commands = next(stage for stage in stages(part) if stage.name == "packages").commands()
-        assert ("clickhouse.prepare()" in str(commands)) == (part != "quick")
 
 
 @pytest.mark.budget(600)

@@ -1,0 +1,47 @@
+"""Which tests belong to a run (`--part`), and beside what each one may run (`--stage`)."""
+import pytest
+
+from . import places
+
+PARTS = {"first": {"first"}, "rest": {"rest"}, "quick": {"first", "rest"}, "long": {"long"}, "all": {"first", "rest", "long"},
+         "builds": {"builds"}}
+STAGES = ("interop", "machine", "kubernetes", "alone")
+
+
+def stage(item: pytest.Function) -> str:
+    if item.get_closest_marker("alone"):
+        return "alone"
+    if "module_cluster" in item.fixturenames:
+        return "kubernetes"
+    return "machine" if item.get_closest_marker("machine") else "interop"
+
+
+def parts(items: list[pytest.Function], is_whole: bool) -> dict[pytest.Function, str]:
+    """Returns the part of each test. `first` is the first quick test of each file that needs no container engine."""
+    long = {line for line in (places.INTEROP / "long.txt").read_text().splitlines() if line and not line.startswith("#")}
+    found, files, stale = {}, set(), set(long)
+    for item in items:
+        names = {item.path.name, f"{item.path.name}::{item.name}", f"{item.path.name}::{item.originalname}"}
+        stale -= names
+        if item.get_closest_marker("builds"):
+            found[item] = "builds"
+        elif names & long or stage(item) in ("kubernetes", "alone"):
+            found[item] = "long"
+        elif stage(item) == "interop" and item.path not in files:
+            found[item] = "first"
+            files.add(item.path)
+        else:
+            found[item] = "rest"
+    if stale and is_whole:
+        raise pytest.UsageError(f"long.txt names tests that are not there: {sorted(stale)}")
+    return found
+
+
+def choose(config: pytest.Config, items: list[pytest.Function]) -> None:
+    """Keeps only the tests of the requested part and stage."""
+    part = parts(items, is_whole=config.args == [str(places.INTEROP)])
+
+    def is_chosen(item: pytest.Function) -> bool:
+        return part[item] in PARTS[config.getoption("--part")] and config.getoption("--stage") in (None, stage(item))
+    config.hook.pytest_deselected(items=[item for item in items if not is_chosen(item)])
+    items[:] = sorted(filter(is_chosen, items), key=lambda item: not item.get_closest_marker("early"))

@@ -1,0 +1,159 @@
+"""The stages of each kind of run."""
+from __future__ import annotations
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+from .record import tracked
+from .stages import RECORD, ROOT, Command, Stage, say
+
+INTEROP = ROOT / "Tests" / "Interop"
+TOOLS = ROOT / ".build-interop" / "venv" / "bin"
+BUILD = pathlib.Path(os.environ.get("TEST_BUILD") or ROOT / ".build" / "tests")
+# Debug information would take a tenth of the time, and an index of the libraries a fifth. SwiftPM needs that of the tests.
+OPTIONS = ["--scratch-path", BUILD, "--no-color-diagnostics", "-Xcc", "-g0", "-Xcxx", "-g0", "-Xswiftc", "-gnone",
+           "-Xswiftc", "-index-ignore-system-modules", "-Xswiftc", "-index-ignore-clang-modules"]
+RELEASED = {"AVIARY_BIN": ROOT / ".build" / "release" / "aviary", "AVIARY_RELEASE": ROOT / ".build" / "dist"}
+SIMULATE = ROOT / ".build" / "mutants" / "release" / "simulate"
+CORES = os.cpu_count() or 1
+# What only computes takes the time that the tests with servers leave.
+IDLE = ("nice", "-n", 19)
+# The unit tests simulate the recipes.
+KINDS = ("--peers", "--copies", "--ensemble", "--planned", "--locks", "--files", "--repairs")
+SIMULATIONS = "^SimulationTests"
+SEEDS, SEEDS_AT_ONCE = 1000, 50
+NO_TEST_LEFT = 5
+
+
+def build() -> Stage:
+    # With this variable, Package.swift optimizes what the simulator runs, and keeps its assertions.
+    return Stage("build", lambda: [Command("swift", "build", *OPTIONS, "--build-tests", AVIARY_TEST_BUILD=1)], is_build=True)
+
+
+def tools(*modules: str) -> Stage:
+    """Installs programs, also for these modules of the harness. A test in a network of its own could not download them."""
+    return Stage("tools", lambda: [Command(INTEROP / "setup.sh"), *map(prepare, modules)], is_build=True)
+
+
+def prepare(module: str) -> Command:
+    return Command(TOOLS / "python", "-c", f"from harness.{module} import prepare; prepare()", PYTHONPATH=INTEROP)
+
+
+def release() -> Stage:
+    return Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True)
+
+
+def style() -> list[Stage]:
+    return [
+        Stage("style", lambda: [Command("swift", "format", "lint", "--strict", "--recursive", "--parallel", "Package.swift", "Sources", "Tests")]),
+        Stage("python", lambda: [
+            Command(TOOLS / "ruff", "check", "--no-cache", "--config", "Tests/ruff.toml", "Tests", "bench", "docker"),
+            Command(TOOLS / "mypy", "--strict", "--cache-dir", ROOT / ".build" / "mypy", "docker/package")], ("tools",)),
+    ]
+
+
+def swift_tests(*choice: str, part: str = "quick", priority: tuple[object, ...] = ()) -> Command:
+    return Command(*priority, "swift", "test", *OPTIONS, "--skip-build", "--parallel", *choice,
+                   TESTS_PART=part, TEST_PROGRAMS=BUILD / "debug", AVIARY_TEST_BUILD=1)
+
+
+def isolated(workers: int) -> list[str]:
+    """The words by which pytest runs tests side by side; none where there may be no networks of our own."""
+    python = INTEROP / "isolated-python"
+    if subprocess.run([python, "-c", ""], capture_output=True).returncode:
+        say("This machine allows no network namespaces, so tests run one after the other.")
+        return []
+    return ["--tx", f"{workers}*popen//python={python}", "--dist", "worksteal"]
+
+
+def pytest(part: str, *words: object) -> list[object]:
+    can_install = os.environ.get("CI") or os.geteuid() == 0 and shutil.which("apt-get") and shutil.which("micromamba")
+    return [TOOLS / "pytest", INTEROP, "--part", part, "--verbose", "--durations=0", "--durations-min=5",
+            *(["--strict-skips"] if can_install else []), *words]
+
+
+def quick_tests(name: str, part: str, workers: int = 0) -> Stage:
+    return Stage(name, lambda: [Command(*pytest(part, "--stage", name, *(isolated(workers) if workers else [])),
+                                        AVIARY_BIN=BUILD / "debug" / "aviary")], ("build", "tools"))
+
+
+def first() -> list[Stage]:
+    return [build(), tools(), *style(), quick_tests("interop", "first", 2 * CORES),
+            Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS)], ("build",)),
+            Stage("seeds", lambda: [Command(*IDLE, BUILD / "debug" / "simulate", *KINDS, "--seeds", 3)], ("build",))]
+
+
+def rest() -> list[Stage]:
+    return [build(), tools(), quick_tests("interop", "rest", 2 * CORES), quick_tests("machine", "rest"),
+            Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, priority=("nice",))], ("build",))]
+
+
+def remaining(stage: str, *words: object) -> list[Command]:
+    """Runs the tests of a stage that have not passed yet, against the release."""
+    return [Command(*pytest("all", "--stage", stage, "-p", "runner.continuing", f"--record={RECORD}", *words), good=(0, NO_TEST_LEFT),
+                    PYTHONPATH=ROOT / "Tests", **RELEASED)]
+
+
+def mutants() -> list[Command]:
+    """The simulator prints the names of all deliberate mistakes when it is given none of them."""
+    names = subprocess.run([SIMULATE, "--mutant", ""], text=True, capture_output=True).stdout.split()
+    if not names:
+        raise ValueError(f"{SIMULATE} names no mutants")
+    return [Command(*IDLE, "Tests/mutants.py", "--verdict", SIMULATE, 400, name) for name in names]
+
+
+def sources(*folders: str) -> list[pathlib.Path]:
+    return [file for file in tracked(ROOT) if str(file.relative_to(ROOT)).startswith(("Package.swift", "Sources/", *folders))]
+
+
+def full() -> list[Stage]:
+    builds = [build(), tools("cleanroom", "browser", "clickhouse", "applications", "cluster"), release(),
+              Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("build",), is_build=True),
+              Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]
+    built = tuple(stage.name for stage in builds)
+    tests = [
+        *style(),
+        Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS, part="all")], built, inputs=lambda: tracked(ROOT)),
+        Stage("machine", lambda: remaining("machine"), built, ("unit",)),
+        # Most of these tests wait for servers, most of the time.
+        Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("unit",)),
+        Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("interop", "machine")),
+        Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, part="all", priority=IDLE)], built, ("unit",),
+              lambda: sources("Tests/Testing/")),
+        Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("simulations",)),
+        Stage("mutants", mutants, built, ("platforms",), lambda: [SIMULATE, ROOT / "Tests" / "mutants.py"]),
+        Stage("seeds", lambda: [Command(*IDLE, SIMULATE, *KINDS, "--first", seed, "--seeds", SEEDS_AT_ONCE)
+                                for seed in range(1, SEEDS, SEEDS_AT_ONCE)], built, ("mutants",), lambda: [SIMULATE]),
+    ]
+    return [*builds, *tests, Stage("alone", lambda: remaining("alone"), built, tuple(stage.name for stage in tests))]
+
+
+def clones() -> list[Stage]:
+    return [tools("cleanroom"), release(), Stage("clones", lambda: [Command(*pytest("builds"), **RELEASED)], ("release",))]
+
+
+def unit() -> list[Stage]:
+    choice = ["--filter", os.environ["FILTER"]] if os.environ.get("FILTER") else []
+    return [build(), Stage("unit", lambda: [swift_tests(*choice, part=os.environ.get("TESTS_PART", "quick"))], ("build",))]
+
+
+def platforms() -> list[Stage]:
+    # It takes files and flags from the plan of the build.
+    return [build(), Stage("platforms", lambda: [Command("Tests/Platforms/check.py")], ("build",))]
+
+
+PLANS = {"first": first, "rest": rest, "all": full, "builds": clones, "unit": unit, "platforms": platforms}
+
+
+def plan(part: str, system: str = sys.platform) -> list[Stage]:
+    """The stages of a run on this system."""
+    found = PLANS[part]()
+    if system == "linux" or part in ("unit", "platforms", "builds"):
+        return found
+    for stage in found:
+        stage.needs_linux = stage.name not in ("build", "unit", "simulations", "style")
+        stage.needs = tuple(name for name in stage.needs if name == "build")
+    return [*found, Stage("smoke", lambda: [Command("Tests/Platforms/smoke.sh", BUILD / "debug" / "aviary")], ("build",))]
