@@ -38,14 +38,11 @@ def noticed_by(said):
 
 
 def hunts(simulate, name, seeds, pool, is_verdict):
-    """The results of the ranges that have ended, in the order of their ends."""
-    pending = {pool.submit(hunt, simulate, name, 1 + stretch * seeds, seeds) for stretch in range(STRETCHES)}
+    """The results of the ranges. For a verdict they run one after the other, so that none runs in vain."""
     finds = []
-    for done in concurrent.futures.as_completed(pending):
-        finds.append(done.result())
+    for find in (map if is_verdict else pool.map)(lambda stretch: hunt(simulate, name, 1 + stretch * seeds, seeds), range(STRETCHES)):
+        finds.append(find)
         if is_verdict and MAJORITY in (len([find for find in finds if find]), finds.count(None)):
-            for each in pending:
-                each.cancel()
             break
     return finds
 

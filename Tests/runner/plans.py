@@ -124,9 +124,9 @@ def full() -> list[Stage]:
         Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, part="all", priority=IDLE)], built, ("unit",),
               lambda: sources("Tests/Testing/")),
         Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("simulations",)),
-        Stage("mutants", mutants, built, ("platforms",), lambda: [SIMULATE, ROOT / "Tests" / "mutants.py"]),
+        Stage("mutants", mutants, built, ("unit",), lambda: [SIMULATE, ROOT / "Tests" / "mutants.py"]),
         Stage("seeds", lambda: [Command(*IDLE, SIMULATE, *KINDS, "--first", seed, "--seeds", SEEDS_AT_ONCE)
-                                for seed in range(1, SEEDS, SEEDS_AT_ONCE)], built, ("mutants",), lambda: [SIMULATE]),
+                                for seed in range(1, SEEDS, SEEDS_AT_ONCE)], built, ("platforms",), lambda: [SIMULATE]),
     ]
     return [*builds, *tests, Stage("alone", lambda: remaining("alone"), built, tuple(stage.name for stage in tests))]
 

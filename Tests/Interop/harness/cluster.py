@@ -152,11 +152,11 @@ class Namespace:
             each["metadata"].get("deletionTimestamp") or not each["status"]["containerStatuses"][0]["ready"] for each in pods.values())
 
     def wait_ready(self, count: int, seconds: int = 240) -> None:
-        eventually(lambda: self.is_ready(count), seconds, f"{count} ready pods", every=0.5)
+        eventually(lambda: self.is_ready(count), seconds, f"{count} ready pods", every=1.5)
 
     def wait_members(self, count: int, seconds: int = 240) -> None:
         self.wait_ready(count, seconds)
-        eventually(lambda: self.ask(0)["members"] == list(range(1, count + 1)), 60, f"{count} members", every=0.5)
+        eventually(lambda: self.ask(0)["members"] == list(range(1, count + 1)), 60, f"{count} members", every=1.5)
 
     def lose(self, *ordinals: int) -> None:
         """Deletes pods with their volumes, and waits until new ones have taken their places."""
