@@ -67,6 +67,29 @@ def check(binary: pathlib.Path) -> None:
                     f"{'.'.join(map(str, GLIBC))}. Build it on an older system")
 
 
+def check_relro(program: pathlib.Path) -> None:
+    """Refuses a program whose table of function addresses stays writable after its start."""
+    headers = output("readelf", "--wide", "--program-headers", "--dynamic", program)
+    for name, option in (("GNU_RELRO", "relro"), ("BIND_NOW", "now")):
+        if name not in headers:
+            raise Unfit(f"{program} lacks {name}. Link it with '-z {option}', as 'make package' does")
+
+
+def strip(binary: pathlib.Path, program: pathlib.Path) -> None:
+    """Copies a build without its symbols."""
+    program.parent.mkdir(parents=True)
+    subprocess.run(["strip", *(("-S", "-x") if MACOS else ()), "-o", program, binary], check=True)
+    if MACOS:
+        # macOS kills a program whose signature does not match its bytes.
+        subprocess.run(["codesign", "--force", "--sign", "-", program], check=True)
+
+
+def remove_hashes(program: pathlib.Path) -> None:
+    """Nothing reads these hashes, and each compilation of the same sources makes others. GNU strip would remove RELRO with them."""
+    objcopy = output("clang", "-print-prog-name=llvm-objcopy").strip()
+    subprocess.run([objcopy, "--remove-section=.note.gnu.build-id", "--remove-section=.swift_modhash", program], check=True)
+
+
 def moment() -> int:
     """The time of all files, in seconds since 1970: that of the commit, so that a second packaging makes the same bytes."""
     given = os.environ.get("SOURCE_DATE_EPOCH")
@@ -101,10 +124,20 @@ def libraries() -> list[sbom.Part]:
     return [sbom.Part("libyaml", version, "https://github.com/yaml/libyaml", "MIT", f"pkg:github/yaml/libyaml@{version}")]
 
 
-def licences(folder: pathlib.Path) -> None:
-    """Copies the licence of Aviary, and of each part that is linked in."""
+def source_licences(folder: pathlib.Path) -> None:
+    """Copies the licence of Aviary, and of each Swift package."""
     folder.mkdir(parents=True)
     shutil.copy(ROOT / "LICENSE", folder / "aviary")
+    for package in sorted((ROOT / ".build/checkouts").iterdir()):
+        texts = [*package.glob("LICENSE*"), *package.glob("NOTICE*"), *package.glob("Sources/**/LICENSE*")]
+        if not texts:
+            raise Unfit(f"{package} has no licence")
+        (folder / package.name).write_text("\n\n".join(each.read_text() for each in sorted(texts)))
+
+
+def licences(folder: pathlib.Path) -> None:
+    """Copies the licence of Aviary, and of each part that is linked in."""
+    source_licences(folder)
     if MACOS:
         shutil.copy(pathlib.Path(output("brew", "--prefix", "libyaml").strip(), "License"), folder / "libyaml")
     else:
@@ -113,23 +146,16 @@ def licences(folder: pathlib.Path) -> None:
         shutil.copy("/usr/share/doc/libyaml-dev/copyright", folder / "libyaml")
         shutil.copy("/usr/share/doc/zlib1g-dev/copyright", folder / "zlib")
         shutil.copy(f"/usr/share/doc/libgcc-{gcc()}-dev/copyright", folder / "gcc")
-    for package in sorted((ROOT / ".build/checkouts").iterdir()):
-        texts = [*package.glob("LICENSE*"), *package.glob("NOTICE*"), *package.glob("Sources/**/LICENSE*")]
-        if not texts:
-            raise Unfit(f"{package} has no licence")
-        (folder / package.name).write_text("\n\n".join(each.read_text() for each in sorted(texts)))
+        shutil.copy(ROOT / "docker/package/notices/swift-foundation-uuid", folder)
 
 
 def lay_out(binary: pathlib.Path, root: pathlib.Path, parts: str) -> None:
     """Puts together the folders bin and share, as below /usr/local; `parts` is the list of what is linked in."""
-    (root / "bin").mkdir(parents=True)
     program = root / "bin/aviary"
-    # Nothing reads these hashes, and each compilation of the same sources makes others.
-    hashes = ("--remove-section=.note.gnu.build-id", "--remove-section=.swift_modhash")
-    subprocess.run(["strip", *(("-S", "-x") if MACOS else hashes), "-o", program, binary], check=True)
-    if MACOS:
-        # macOS kills a program whose signature does not match its bytes.
-        subprocess.run(["codesign", "--force", "--sign", "-", program], check=True)
+    strip(binary, program)
+    if not MACOS:
+        remove_hashes(program)
+        check_relro(program)
     # Put Package.resolved next to Package.swift to build with the same versions again.
     texts = {"share/doc/aviary/sbom.spdx.json": parts, "share/doc/aviary/Package.resolved": (ROOT / "Package.resolved").read_text()}
     texts |= {"share/man/man1/aviary.1": output(program, "man")}
@@ -210,6 +236,8 @@ def main() -> None:
     if directory.resolve() in binary.resolve().parents:
         sys.exit(f"package.py: {binary} is in {directory}, which this script removes first. Copy it to another folder")
     shutil.rmtree(directory, ignore_errors=True)
+    # The modes of new files and folders go into the Debian package.
+    os.umask(0o022)
     try:
         check(binary)
         if not (ROOT / "Package.resolved").exists() or not (ROOT / ".build/checkouts").exists():
