@@ -31,6 +31,8 @@ RUN apt-get update \
 COPY docker /docker
 ARG BINARY=aviary
 COPY ${BINARY} /aviary
+# The folder `licences` of the tarball, if the checkout has a copy.
+COPY LICENSE licence[s] /share/doc/aviary/licences/
 # A program that needs other libraries than those of glibc fails here, and not in the image.
 RUN chmod 755 /aviary && /aviary --version && /docker/assemble.sh /aviary /image
 

@@ -39,7 +39,12 @@ fi
 mkdir -p "$root/bin" "$root/usr/local/bin" "$root/etc" "$root/conf" "$root/data" "$root/datalog" "$root/logs" \
     "$root/tmp" "$root/home/zookeeper" "$root/bitnami/zookeeper/data" "$root/var/lib/zookeeper/data" \
     "$root/var/lib/zookeeper/log"
-strip -o "$root/usr/local/bin/aviary" "$binary"
+# The program of a release has no symbols, and stays the same bytes.
+if readelf --sections --wide "$binary" | grep -q ' \.symtab '; then
+    strip -o "$root/usr/local/bin/aviary" "$binary"
+else
+    cp "$binary" "$root/usr/local/bin/aviary"
+fi
 chmod 755 "$root/usr/local/bin/aviary"
 
 # Busybox's own shell takes its own nc before any in PATH, so sh is another one. Bash is for scripts that are written for it.
@@ -83,6 +88,22 @@ for package in bash busybox-static ca-certificates dash libc6 libgcc-s1 libtinfo
     dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/$package" 2>/dev/null || rm "$root/var/lib/dpkg/status.d/$package"
     [ ! -f "/usr/share/doc/$package/copyright" ] || install -D -m 644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
 done
+# The copyright files refer to these texts.
+[ ! -d /usr/share/common-licenses ] || cp -R /usr/share/common-licenses "$root/usr/share/"
+# A scanner checks no packages unless it finds the name of their system.
+for name in os-release debian_version; do
+    [ ! -f "/etc/$name" ] || cp -L "/etc/$name" "$root/etc/"
+done
+cat >"$root/usr/share/doc/SOURCES" <<END
+Besides Aviary, this image has unchanged files of the source packages below, as NAME=VERSION.
+To get the source code, type 'apt-get source NAME=VERSION' on the system that /etc/os-release names.
+Debian keeps earlier versions at https://snapshot.debian.org/package/NAME/VERSION/
+
+END
+# Built-Using names what is linked into a static program, such as busybox.
+for status in "$root"/var/lib/dpkg/status.d/*; do
+    [ ! -f "$status" ] || dpkg-query -W -f '${source:Package}=${source:Version},${Built-Using},' "${status##*/}"
+done | tr -d ' ()' | tr -s , '\n' | sort -u >>"$root/usr/share/doc/SOURCES"
 documents=$(dirname "$binary")/../share/doc/aviary
 [ ! -d "$documents" ] || cp -R "$documents" "$root/usr/share/doc/"
 

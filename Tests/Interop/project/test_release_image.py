@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tarfile
@@ -16,6 +17,7 @@ from harness.waiting import eventually
 pytestmark = pytest.mark.ours
 # Any small program stands in for Aviary.
 PACK = f"import pack_image, pathlib, sys; pack_image.pack('/bin/true', 'aviary:1.2.3', {EPOCH}, pathlib.Path(sys.argv[1]))"
+NOTICE = "/usr/share/doc/aviary/licences/swift-foundation-uuid"
 JOB = "aviary up --detach; aviary status; aviary cli create /greeting hello; aviary cli get /greeting; aviary down"
 
 
@@ -40,6 +42,17 @@ def test_any_user_makes_the_same_archive_and_skopeo_reads_it():
             owners = {each.name: (each.uid, each.gid, each.mode) for each in layer}
             assert layer.extractfile("./etc/ssl/certs/ca-certificates.crt").read().count(b"-----BEGIN CERTIFICATE-----\n") > 50
     assert owners["./data"] == (1000, 0, 0o775) and owners["./usr/local/bin/aviary"] == (0, 0, 0o755)
+
+
+def test_the_image_names_its_system_its_licences_and_its_sources(tmp_path):
+    subprocess.run(["tar", "-x", "-C", tmp_path], input=packer("pack_image").layer("/bin/true", EPOCH), check=True)
+    for name in ("etc/os-release", "etc/debian_version"):
+        assert not (tmp_path / name).is_symlink() and (tmp_path / name).read_text() == pathlib.Path("/", name).read_text()
+    sources, texts = (tmp_path / "usr/share/doc/SOURCES").read_text().splitlines(), set()
+    for status in (tmp_path / "var/lib/dpkg/status.d").iterdir():
+        assert output("dpkg-query", "-W", "-f", "${source:Package}=${source:Version}", status.name) in sources
+        texts |= set(re.findall(r"common-licenses/([\w.-]*\w)", (tmp_path / "usr/share/doc" / status.name / "copyright").read_text()))
+    assert {"GPL-2", "GPL-3", "LGPL-2.1"} <= texts <= set(os.listdir(tmp_path / "usr/share/common-licenses"))
 
 
 @pytest.mark.parametrize("line", ["LABEL a=b", "ENV second=line", "COPY more /more"])
@@ -72,7 +85,7 @@ def loaded(engine, release):
 
 
 @pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(600)
 def test_docker_runs_the_archive_with_the_settings_of_the_dockerfile(engine, loaded):
     def settings(image):
         return {key: value for key, value in json.loads(engine("image", "inspect", image))[0]["Config"].items() if key != "ArgsEscaped"}
@@ -80,12 +93,13 @@ def test_docker_runs_the_archive_with_the_settings_of_the_dockerfile(engine, loa
     assert settings(loaded) == settings(engine.image)
     server = engine.run(loaded).wait_ready()
     assert "zookeeper" in server.exec("zkCli.sh", "ls", "/")
+    assert "Redistribution" in server.exec("cat", NOTICE)
     shown = engine("run", "--rm", loaded, "sh", "-ec", JOB)
     assert "3 serving" in shown and "hello" in shown.splitlines()
 
 
 @pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(600)
 def test_containerd_imports_the_archive_and_runs_it(release, module_engine):
     """The engine's package brings containerd. The test starts one of its own."""
     if os.geteuid() != 0:
@@ -107,7 +121,7 @@ def test_containerd_imports_the_archive_and_runs_it(release, module_engine):
 
 
 @pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(600)
 def test_the_dockerfile_takes_a_finished_binary(engine, release, tmp_path):
     """The Debian of the other tests stands in for the base image, so the test needs no registry."""
     if os.geteuid() != 0:
@@ -116,12 +130,16 @@ def test_the_dockerfile_takes_a_finished_binary(engine, release, tmp_path):
     base, image = f"{engines.MARK}-debian", f"{engines.MARK}-finished"
     context = shutil.copytree(places.ROOT / "docker", tmp_path / "context/docker").parent
     output("tar", "-xzf", next(release.glob("*.tar.gz")), "-C", context, "--strip-components=2", "--wildcards", "*/bin/aviary")
+    output("tar", "-xzf", next(release.glob("*.tar.gz")), "-C", context, "--strip-components=4", "--wildcards", "*/licences")
+    shutil.copy(places.ROOT / "LICENSE", context)
     output("tar", "-cf", tmp_path / "debian.tar", "-C", cleanroom.BASE, "--exclude=./var/cache/apt/archives/*.deb", ".")
     try:
         engine("import", str(tmp_path / "debian.tar"), base, seconds=300)
         output(engine.client, "build", "--network", "host", "-f", "docker/Dockerfile", "--build-arg", "BUILT=binary",
                "--build-arg", f"DEBIAN={base}", "-t", image, ".", cwd=context, env={**os.environ, "DOCKER_BUILDKIT": "1"})
-        assert "zookeeper" in engine.run(image).wait_ready().exec("zkCli.sh", "ls", "/")
+        server = engine.run(image).wait_ready()
+        assert "zookeeper" in server.exec("zkCli.sh", "ls", "/")
+        assert "Redistribution" in server.exec("cat", NOTICE)
     finally:
         engine.tidy()
         engine("rmi", image, base, check=False)
