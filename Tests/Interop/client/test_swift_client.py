@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from harness import places
+from harness import places, releases
 from harness.certificates import Authority
 
 PROVIDER = "org.apache.zookeeper.server.auth."
@@ -76,18 +76,17 @@ def test_links_in_the_documentation_of_the_library_have_targets(build, tmp_path,
 def tag(repository):
     """Commits the files of this checkout to a repository of its own, also those that have no commit here, and tags them as a release.
     Each run has a higher version, because SwiftPM refuses a tag that has moved. Returns the program's version and the tag's."""
-    subprocess.run(["git", "init", "-q", "--bare", "-b", "main", repository], check=True)
-    git = ["git", "--git-dir", repository, "--work-tree", ".", "-c", "user.name=test", "-c", "user.email=test@localhost"]
-    for words in (["add", "-A"], ["commit", "-q", "--allow-empty", "-m", "all"]):
-        subprocess.run([*git, *words], cwd=places.ROOT, check=True)
+    releases.commit_all(repository)
     version = subprocess.check_output([places.aviary_binary(), "--version"], text=True, stderr=subprocess.DEVNULL).strip()
     minor, _, patch = version.rpartition(".")
     later = f"{minor}.{int(patch) + int(time.time())}"
-    subprocess.run([*git, "tag", f"v{later}"], cwd=places.ROOT, check=True)
+    subprocess.run(["git", "--git-dir", repository, "tag", f"v{later}"], check=True)
     return version, later
 
 
 @pytest.mark.ours
+@pytest.mark.builds
+@pytest.mark.machine
 @pytest.mark.budget(1800)
 def test_an_application_outside_the_checkout_builds_and_runs(make_server):
     """The first build takes minutes. Its folder stays, so that a later one compiles only what has changed."""
@@ -105,8 +104,7 @@ def test_an_application_outside_the_checkout_builds_and_runs(make_server):
     # The examples need the recipes too.
     text = text.replace('"aviary")]', '"aviary"), .product(name: "AviaryRecipes", package: "aviary")]').replace(local, remote)
     (application / "Package.swift").write_text(text)
-    # With this variable, Package.swift has flags that SwiftPM accepts only in the package that it builds.
-    environment = {key: value for key, value in os.environ.items() if key != "AVIARY_TEST_BUILD"}
+    environment = releases.build_environment()
     for words in (["package", "update", "aviary"], ["build", "-Xcc", "-g0", "-Xswiftc", "-gnone"]):
         done = subprocess.run(["nice", "swift", *words], cwd=application, env=environment, text=True, capture_output=True)
         assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]

@@ -1,15 +1,20 @@
 """The files of 'make release', the modules that make them, and the README's job for each installed file."""
+import fcntl
 import importlib
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
+import tempfile
 
 import pytest
 
-from harness import places
+from harness import cleanroom, places
 
 PACKERS = places.ROOT / "docker/package"
+# Debian's packages of Apache ZooKeeper.
+APACHE = places.TOOLS / "debian-zookeeper"
 # Any time after 1980.
 EPOCH = 1_700_000_000
 THREE_SERVERS = """
@@ -37,6 +42,22 @@ aviary() { chroot /bare /usr/bin/aviary "$@"; }
 """
 
 
+def prepare():
+    """Downloads, once, the systems on which tests install a release. Only root can enter them."""
+    if os.geteuid() != 0:
+        return
+    cleanroom.prepare()
+    with open(APACHE.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not APACHE.exists():
+            unfinished = APACHE.with_suffix(".unfinished")
+            unfinished.mkdir(exist_ok=True)
+            subprocess.run(["apt-get", "download", "zookeeper", "zookeeperd"], cwd=unfinished, check=True)
+            unfinished.rename(APACHE)
+        if shutil.which("micromamba"):
+            cleanroom.oldest_library()
+
+
 def packer(name):
     """Imports a module of docker/package."""
     sys.path.insert(0, str(PACKERS))
@@ -57,9 +78,35 @@ def stand_in(folder):
     return folder
 
 
+def has_full_relro(program):
+    """Whether the loader finds all functions at the start, and then makes the table of their addresses read-only."""
+    rows = [line.split() for line in subprocess.check_output(["objdump", "-p", program], text=True).splitlines() if line.strip()]
+    bind_now = 0x8
+    return any(row[0] == "RELRO" for row in rows) and any(row[0] == "FLAGS" and int(row[1], 16) & bind_now for row in rows)
+
+
+def commit_all(repository, folder=places.ROOT):
+    """Commits the files of a folder to a repository of the test, also those that have no commit yet. Returns the commit."""
+    subprocess.run(["git", "init", "-q", "--bare", "-b", "main", repository], check=True)
+    git = ["git", "--git-dir", repository, "--work-tree", ".", "-c", "user.name=test", "-c", "user.email=test@localhost"]
+    for words in (["add", "-A"], ["commit", "-q", "--allow-empty", "-m", "all"]):
+        subprocess.run([*git, *words], cwd=folder, check=True)
+    return subprocess.check_output([*git, "rev-parse", "HEAD"], text=True).strip()
+
+
+def build_environment():
+    """The environment of a user's build: without the variables of the tests, and of the make that runs them."""
+    return {key: value for key, value in os.environ.items() if not key.startswith(("AVIARY_", "MAKE"))}
+
+
+def build_folder():
+    """A temporary folder for a build. That takes gigabytes, and /tmp may be in memory."""
+    return tempfile.TemporaryDirectory(prefix="build-", dir=places.TOOLS.resolve())
+
+
 @pytest.fixture(scope="session")
 def release():
-    """The folder with the files of 'make release': that in AVIARY_RELEASE, or a new one."""
+    """The folder with the files of 'make release'. The binary under test is the one from which they were made."""
     if "AVIARY_RELEASE" not in os.environ:
-        subprocess.run(["make", "release"], cwd=places.ROOT, check=True)
-    return pathlib.Path(os.environ.get("AVIARY_RELEASE", places.ROOT / ".build/dist")).absolute()
+        pytest.skip("there is no release. Type 'make release', and set AVIARY_RELEASE=.build/dist")
+    return pathlib.Path(os.environ["AVIARY_RELEASE"]).absolute()

@@ -2,7 +2,6 @@
 import importlib
 import json
 import os
-import pathlib
 import re
 import resource
 import shutil
@@ -10,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import booted, cleanroom, places
+from harness import booted, cleanroom, places, releases
 from harness.releases import ONLY_GLIBC, THREE_SERVERS
 
 pytestmark = pytest.mark.ours
@@ -31,14 +30,12 @@ BACK_TO_APACHE = "dpkg -r aviary; dpkg --force-depends -i /artefacts/zookeeperd_
 
 
 @pytest.fixture(scope="module")
-def artefacts():
-    """The folder of the artefacts: that in AVIARY_PACKAGES, or a new one."""
+def artefacts(release):
+    """The folder with the tarball and the Debian package."""
     if os.geteuid() != 0:
         pytest.skip("only root can enter a clean Debian")
-    cleanroom.prepare()
-    if "AVIARY_PACKAGES" not in os.environ:
-        subprocess.run(["make", "package"], cwd=places.ROOT, check=True)
-    return pathlib.Path(os.environ.get("AVIARY_PACKAGES", places.ROOT / ".build/package")).absolute()
+    releases.prepare()
+    return release
 
 
 @pytest.fixture
@@ -51,11 +48,9 @@ def boot(artefacts):
     return booted.Machine
 
 
-@pytest.fixture(params=[cleanroom.BASE, cleanroom.UBUNTU], ids=lambda base: base.name)
+@pytest.fixture(params=[cleanroom.BASE, *filter(os.path.exists, [cleanroom.UBUNTU])], ids=lambda base: base.name)
 def base(artefacts, request):
-    """The folder of a clean system."""
-    if not request.param.exists():
-        pytest.skip(f"there is no Ubuntu. Type: {' '.join(cleanroom.DEBOOTSTRAP)} jammy {request.param} MIRROR")
+    """The folder of a clean system. Ubuntu is one of them if you have downloaded it, as PACKAGES.md says."""
     return request.param
 
 
@@ -70,9 +65,8 @@ def machine(boot, artefacts, base):
 def debian(artefacts, tmp_path_factory):
     """A folder with our Debian package and with those of Apache ZooKeeper."""
     folder = tmp_path_factory.mktemp("debian")
-    for each in artefacts.glob("*.deb"):
+    for each in [*artefacts.glob("*.deb"), *releases.APACHE.glob("*.deb")]:
         shutil.copy(each, folder)
-    subprocess.run(["apt-get", "download", "zookeeper", "zookeeperd"], cwd=folder, check=True)
     return folder
 
 
@@ -130,64 +124,40 @@ def test_a_build_gets_the_tag_of_its_commit(tmp_path):
     assert re.fullmatch(r"v1\.2\.3-1-g[0-9a-f]{7}", tag())
 
 
-@pytest.fixture
-def clone():
-    """A fresh clone of the last commit, from a URL. Its builds take gigabytes, so it is not in the folder for temporary files."""
-    if subprocess.run(["git", "status", "--porcelain"], cwd=places.ROOT, check=True, capture_output=True).stdout:
-        pytest.skip("a clone lacks the changes of this checkout that have no commit")
-    folder = places.TOOLS / "clone"
-    shutil.rmtree(folder, ignore_errors=True)
-    subprocess.run(["git", "clone", "-q", f"file://{places.ROOT}", folder], check=True)
-    yield folder
-    shutil.rmtree(folder)
+@pytest.mark.parametrize("options, missing", [("-z,relro,-z,lazy", "BIND_NOW"), ("-z,norelro,-z,now", "GNU_RELRO")])
+def test_a_program_without_full_relro_is_not_packaged(tmp_path, options, missing):
+    subprocess.run(["cc", f"-Wl,{options}", "-x", "c", "-o", tmp_path / "program", "-"], input=b"int main(void) {}", check=True)
+    package = releases.packer("package")
+    assert not releases.has_full_relro(tmp_path / "program")
+    with pytest.raises(package.Unfit, match=f"lacks {missing}"):
+        package.lay_out(tmp_path / "program", tmp_path / "files", "")
 
 
-def build(folder, *words):
-    """Runs a command in a clone, with nothing prepared."""
-    # With this variable, Package.swift has flags for tests.
-    environment = {key: value for key, value in os.environ.items() if key != "AVIARY_TEST_BUILD"}
-    # The tests with servers get the processor first.
-    done = subprocess.run(["nice", *words], cwd=folder, env=environment, text=True, stdin=subprocess.DEVNULL, capture_output=True)
-    assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]
-
-
+@pytest.mark.builds
 @pytest.mark.machine
 @pytest.mark.budget(2400)
-def test_swift_build_needs_only_a_fresh_clone(clone):
-    build(clone, "swift", "build", "--product", "aviary")
-    assert subprocess.run([clone / ".build/debug/aviary", "--version"], capture_output=True).returncode == 0
+def test_swift_build_needs_only_a_fresh_clone(tmp_path):
+    releases.commit_all(tmp_path / "aviary.git")
+    with releases.build_folder() as clone:
+        for words in (["git", "clone", "-q", f"file://{tmp_path}/aviary.git", "."], ["swift", "build", "--product", "aviary"],
+                      [".build/debug/aviary", "--version"]):
+            done = subprocess.run(words, cwd=clone, env=releases.build_environment(), text=True, stdin=subprocess.DEVNULL, capture_output=True)
+            assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]
 
 
-@pytest.mark.machine
-@pytest.mark.budget(3600)
-def test_packages_from_another_folder_are_the_same_bytes(artefacts, clone):
-    """The second build has the versions of the dependencies that travel with the packages."""
-    [resolved] = artefacts.glob("aviary-*/share/doc/aviary/Package.resolved")
-    shutil.copy(resolved, clone)
-    build(clone, "make", "package")
-    assert (clone / "Package.resolved").read_text() == resolved.read_text()
-    first, second = ({each.name: each for each in folder.iterdir() if each.is_file()} for folder in (artefacts, clone / ".build/package"))
-    assert len(first) == 2 and first.keys() == second.keys()
-    different = [name for name in first if first[name].read_bytes() != second[name].read_bytes()]
-    if different:
-        # A second build takes ten minutes, so the program stays for a comparison.
-        shutil.copy(clone / ".build/release/aviary", places.TOOLS / "aviary-of-the-clone")
-    assert different == [], f"compare .build/release/aviary with {places.TOOLS}/aviary-of-the-clone"
-
-
-@pytest.mark.machine
-@pytest.mark.budget(900)
-def test_the_tarball_starts_three_servers_on_a_clean_system(artefacts, base):
+@pytest.mark.budget(300)
+def test_the_tarball_starts_three_servers_on_a_clean_system(artefacts, base, tmp_path):
     shown = cleanroom.run("tar -xzf /artefacts/aviary-*.tar.gz -C /usr/local --strip-components=1" + THREE_SERVERS, artefacts, base)
     assert "3 serving" in shown and "hello" in shown.splitlines()
-    [parts] = artefacts.glob("*/share/doc/aviary/sbom.spdx.json")
+    subprocess.run(["tar", "-xzf", *artefacts.glob("*.tar.gz"), "-C", tmp_path], check=True)
+    [parts] = tmp_path.glob("*/share/doc/aviary/sbom.spdx.json")
     names = {each["name"] for each in json.loads(parts.read_text())["packages"]}
     resolved = {each["identity"] for each in json.loads(parts.with_name("Package.resolved").read_text())["pins"]}
     assert resolved | {"swift", "libyaml-dev", "zlib1g-dev", "llhttp"} < names
+    assert resolved | {"aviary", "swift", "swift-foundation-uuid"} < set(os.listdir(parts.with_name("licences")))
 
 
-@pytest.mark.machine
-@pytest.mark.budget(900)
+@pytest.mark.budget(300)
 def test_the_tarball_needs_nothing_but_the_oldest_c_library(artefacts):
     if not shutil.which("micromamba"):
         pytest.skip("there is no micromamba, which downloads that library")
@@ -196,15 +166,13 @@ def test_the_tarball_needs_nothing_but_the_oldest_c_library(artefacts):
     assert "release version 2.34" in shown and "3 serving" in shown and "hello" in shown.splitlines()
 
 
-@pytest.mark.machine
-@pytest.mark.budget(900)
+@pytest.mark.budget(300)
 def test_the_debian_package_starts_three_servers_on_a_clean_system(artefacts, base):
     shown = cleanroom.run(INSTALL_OURS + THREE_SERVERS, artefacts, base)
     assert "3 serving" in shown and "hello" in shown.splitlines()
 
 
-@pytest.mark.machine
-@pytest.mark.budget(900)
+@pytest.mark.budget(300)
 @pytest.mark.parametrize("before, after", [
     pytest.param(INSTALL_APACHE + CONFIGURE + INSTALL_OURS, REMOVE_APACHE, id="installed"),
     pytest.param(INSTALL_APACHE + CONFIGURE + REMOVE_APACHE + INSTALL_OURS, "", id="removed-before"),
@@ -221,8 +189,7 @@ def test_data_id_and_settings_survive_the_purge_of_apaches_packages(boot, debian
         assert machine("cat /var/lib/zookeeper/myid; stat -c %U:%G:%a /var/lib/zookeeper").split() == ["7", "zookeeper:zookeeper:750"]
 
 
-@pytest.mark.machine
-@pytest.mark.budget(900)
+@pytest.mark.budget(300)
 def test_a_running_service_of_debian_becomes_ours_and_goes_back(boot, debian):
     """Each server is an ensemble of one, and so needs its id."""
     with boot({"/artefacts": debian}, java=True) as machine:
@@ -231,18 +198,17 @@ def test_a_running_service_of_debian_becomes_ours_and_goes_back(boot, debian):
             echo standaloneEnabled=false >>/etc/zookeeper/conf/zoo.cfg
             systemctl restart zookeeper""")
         machine.until(MODE % 2199)
-        assert "java" in machine("cat /proc/[0-9]*/comm")
+        assert "java" in machine("cat /proc/[0-9]*/comm", check=False)
         machine(INSTALL_OURS)
         machine.until("aviary cli -server localhost:2199 create /orders 42")
-        assert "java" not in machine("cat /proc/[0-9]*/comm")
+        assert "java" not in machine("cat /proc/[0-9]*/comm", check=False)
         machine(BACK_TO_APACHE)
         assert machine.until(MODE % 2199) == "Mode: leader\n"
         machine(INSTALL_OURS)
         assert "42" in machine.until("aviary cli -server localhost:2199 get /orders").split()
 
 
-@pytest.mark.machine
-@pytest.mark.budget(900)
+@pytest.mark.budget(300)
 def test_the_printed_commands_move_the_data_out_of_tmp(boot, debian):
     """Debian's package has the data there, and Debian empties the folder at each start."""
     with boot({"/artefacts": debian}, java=True) as machine:
@@ -256,8 +222,7 @@ def test_the_printed_commands_move_the_data_out_of_tmp(boot, debian):
         machine.until(MODE % 2181)
 
 
-@pytest.mark.machine
-@pytest.mark.budget(900)
+@pytest.mark.budget(300)
 def test_systemd_runs_the_server_of_the_package(machine):
     def process():
         return int(machine("systemctl show --value --property MainPID zookeeper"))

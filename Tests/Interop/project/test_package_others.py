@@ -2,12 +2,11 @@
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
 
 import pytest
 
-from harness import booted, cleanroom, places
+from harness import booted, cleanroom, places, releases
 
 PACKAGE = places.ROOT / "docker/package"
 pytestmark = [
@@ -80,12 +79,11 @@ def stub(tmp_path, monkeypatch):
     return files.parent
 
 
-@pytest.mark.machine
 @pytest.mark.budget(300)
 @pytest.mark.parametrize("first", ["", "dpkg -r zookeeperd"], ids=["dpkg", "as-apt-does"])
 def test_units_that_need_the_service_run_after_each_change_of_packages(stub: pathlib.Path, first: str) -> None:
-    cleanroom.prepare()
-    subprocess.run(["apt-get", "download", "zookeeper", "zookeeperd"], cwd=stub, check=True)
+    releases.prepare()
+    shutil.copytree(releases.APACHE, stub, dirs_exist_ok=True)
     units = "systemctl is-active zookeeper kafka behind stopped || true"
     try:
         with booted.Machine({"/artefacts": stub}, java=True) as machine:
@@ -107,7 +105,6 @@ def test_units_that_need_the_service_run_after_each_change_of_packages(stub: pat
         pytest.skip(str(error))
 
 
-@pytest.mark.machine
 @pytest.mark.budget(300)
 def test_a_server_from_elsewhere_keeps_its_unit_its_process_and_its_data(stub):
     """Also if it came after the package, and its unit took the name."""

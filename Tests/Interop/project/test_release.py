@@ -8,7 +8,7 @@ import zipfile
 
 import pytest
 
-from harness import chart, cleanroom, releases
+from harness import chart, cleanroom, places, releases
 from harness.releases import EPOCH, ONLY_GLIBC, THREE_SERVERS, packer
 
 pytestmark = pytest.mark.ours
@@ -57,8 +57,7 @@ def test_the_rpm_has_the_files_of_the_tarball_and_no_scripts(tmp_path):
     assert output(*query, "--scripts") == ""
 
 
-@pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(600)
 def test_all_files_have_a_checksum_and_the_same_program(release, tmp_path):
     checked = {line.removesuffix(": OK") for line in output("sha256sum", "--check", "SHA256SUMS", cwd=release).splitlines()}
     assert checked == {each.name for each in release.iterdir()} - {"SHA256SUMS"}
@@ -72,28 +71,27 @@ def test_all_files_have_a_checksum_and_the_same_program(release, tmp_path):
     [digest] = {hashlib.sha256(each).hexdigest() for each in programs}
     listed = output("rpm", "--dbpath", tmp_path / "database", "-qp", "--queryformat", "[%{FILENAMES} %{FILEDIGESTS}\n]", rpm)
     assert f"/usr/bin/aviary {digest}" in listed.splitlines()
+    assert releases.has_full_relro(tmp_path / "bin/aviary")
+    # The folder of the build must not decide about the bytes. The Makefile cannot hide one with a space.
+    assert " " in str(places.ROOT) or programs[0].count(bytes(places.ROOT / ".build/checkouts")) == 0
 
 
-@pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(600)
 def test_a_second_release_from_the_same_packages_has_the_same_bytes(release, tmp_path):
-    packages = tmp_path / "package"
-    packages.mkdir()
-    [tarball], [deb] = release.glob("*.tar.gz"), release.glob("*.deb")
-    for each in (tarball, deb):
-        shutil.copy(each, packages)
-    output("tar", "-xpzf", tarball, "-C", packages)
-    output(RELEASE, packages, tmp_path / "again", umask=0o077)
+    """It also makes those packages again, but compiles nothing: Swift's optimizer does not always make the same code."""
+    with tarfile.open(*release.glob("*.tar.gz")) as tarball:
+        environment = {**os.environ, "SOURCE_DATE_EPOCH": str(tarball.next().mtime)}
+    output(releases.PACKERS / "package.py", places.aviary_binary(), tmp_path / "package", env=environment, umask=0o077)
+    output(RELEASE, tmp_path / "package", tmp_path / "again", env=environment, umask=0o077)
     assert (tmp_path / "again/SHA256SUMS").read_text() == (release / "SHA256SUMS").read_text()
 
 
-@pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(600)
 def test_the_rpm_starts_three_servers_with_the_c_library_of_red_hat_9(release, tmp_path):
     """No Red Hat is at hand. So rpm installs into an empty root, and the test compares the requirements with that C library."""
     if os.geteuid() != 0 or not shutil.which("micromamba"):
         pytest.skip("only root can enter a clean root, and micromamba downloads its C library")
-    cleanroom.prepare()
+    releases.prepare()
     [rpm], glibc = release.glob("*.rpm"), cleanroom.oldest_library()
     provided = output("/usr/lib/rpm/elfdeps", "--provides", input="".join(f"{each}\n" for each in glibc.glob("*.so*"))).split()
     required = output("rpm", "--dbpath", tmp_path / "database", "-qp", "--requires", rpm).splitlines()

@@ -99,8 +99,7 @@ def test_a_wrong_spec_is_an_error_with_its_reason(installed):
     assert "AviaryError: 'aviary test' started no servers" in done.stderr and "missing.yaml" in done.stderr.partition("Traceback")[0]
 
 
-@pytest.mark.machine
-@pytest.mark.budget(3600)
+@pytest.mark.budget(300)
 def test_the_released_wheel_starts_three_servers(release, tmp_path):
     [wheel] = release.glob("*.whl")
     begun = time.monotonic()
