@@ -6,7 +6,6 @@ import hashlib
 import pathlib
 import platform
 import stat
-import sys
 import time
 import zipfile
 
@@ -25,10 +24,19 @@ aviary_zk = aviary_zk.plugin
 PROGRAM = "aviary_zk/aviary"
 
 
-def tag() -> str:
+def tag(portable: bool) -> str:
     """The systems on which pip installs the wheel. Package.swift names the oldest macOS."""
-    system = "macosx_26_0" if sys.platform == "darwin" else "manylinux_{}_{}".format(*package.GLIBC)
-    return f"py3-none-{system}_{platform.machine()}"
+    linux = "manylinux_{}_{}".format(*package.GLIBC) if portable else "linux"
+    return f"py3-none-{'macosx_26_0' if package.MACOS else linux}_{platform.machine()}"
+
+
+def metadata(version: str, portable: bool) -> dict[str, str]:
+    """The files that describe the wheel."""
+    return {
+        "METADATA": (SOURCES / "METADATA").read_text().replace("@VERSION@", version),
+        "WHEEL": f"Wheel-Version: 1.0\nGenerator: aviary\nRoot-Is-Purelib: false\nTag: {tag(portable)}\n",
+        "entry_points.txt": ENTRY_POINTS,
+    }
 
 
 def record(name: str, content: bytes) -> str:
@@ -36,20 +44,15 @@ def record(name: str, content: bytes) -> str:
     return f"{name},sha256={digest},{len(content)}\n"
 
 
-def pack(folder: pathlib.Path, version: str, epoch: int, directory: pathlib.Path) -> pathlib.Path:
-    """Writes the wheel into `directory`. `folder` has the files of the tarball."""
+def pack(folder: pathlib.Path, version: str, epoch: int, directory: pathlib.Path, portable: bool = True) -> pathlib.Path:
+    """Writes the wheel into `directory`. `folder` has the files of the tarball. A `portable` program needs only glibc."""
     about = f"aviary_zk-{version}.dist-info"
     files = {PROGRAM: (folder / "bin/aviary").read_bytes(), "aviary_zk/py.typed": b""}
     files |= {f"aviary_zk/{each.name}": each.read_bytes() for each in sorted(SOURCES.glob("aviary_zk/*.py"))}
     files |= {f"{about}/licenses/{each.name}": each.read_bytes() for each in sorted(folder.glob("share/doc/aviary/licences/*"))}
-    texts = {
-        "METADATA": (SOURCES / "METADATA").read_text().replace("@VERSION@", version),
-        "WHEEL": f"Wheel-Version: 1.0\nGenerator: aviary\nRoot-Is-Purelib: false\nTag: {tag()}\n",
-        "entry_points.txt": ENTRY_POINTS,
-    }
-    files |= {f"{about}/{name}": text.encode() for name, text in texts.items()}
+    files |= {f"{about}/{name}": text.encode() for name, text in metadata(version, portable).items()}
     files[f"{about}/RECORD"] = ("".join(record(*each) for each in files.items()) + f"{about}/RECORD,,\n").encode()
-    packed = directory / f"aviary_zk-{version}-{tag()}.whl"
+    packed = directory / f"aviary_zk-{version}-{tag(portable)}.whl"
     with zipfile.ZipFile(packed, "w") as archive:
         for name, content in files.items():
             entry = zipfile.ZipInfo(name, time.gmtime(epoch)[:6])
