@@ -7,7 +7,13 @@ permissions:
   contents: read
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-all, test-release]
     uses: ./.github/workflows/test.yaml
+    with:
+      target: ${{ matrix.target }}
   linux:
     strategy:
       matrix:

@@ -8,3 +8,4 @@ runs:
         apt-get update -qq
         apt-get install -qq -y --no-install-recommends make python3 zstd
         git config --system --add safe.directory "$GITHUB_WORKSPACE"
+        git config --system --add safe.directory "$GITHUB_WORKSPACE/.git"

@@ -1,4 +1,8 @@
-"""A container engine and the image. If no engine runs, the tests start one and stop it at the end."""
+"""A container engine and the image. If no engine runs, the tests start one and stop it at the end.
+
+With AVIARY_ENGINE=FOLDER they use no other engine, and theirs keeps its data there. That is for a container that has the socket of its host.
+Do not set it beside an engine in the same network: both would write the same firewall rules.
+"""
 import json
 import os
 import pathlib
@@ -13,6 +17,8 @@ from .waiting import eventually
 
 SETUP = places.ROOT / "Tests" / "Interop" / "setup-engine.sh"
 MARK = f"aviary-interop-{os.getpid()}"
+# The sockets of our own engine. Their paths must be short, and a later run finds an engine that a killed run has left.
+SOCKETS = pathlib.Path("/run/aviary-test-engine")
 
 
 class NoEngine(Exception):
@@ -24,6 +30,7 @@ class Engine:
 
     def __init__(self):
         self.daemon = None
+        self.former_host = os.environ.get("DOCKER_HOST")
         self.projects = []
         self.networks = []
         ran = subprocess.run([str(SETUP)], capture_output=True, text=True, timeout=400)
@@ -31,7 +38,7 @@ class Engine:
             raise NoEngine(f"no container engine: {(ran.stderr.strip().splitlines() or ['?'])[-1]}")
         # The client of the distribution can build images by itself. Other clients need a plugin for this.
         self.client = "/usr/bin/docker" if os.path.exists("/usr/bin/docker") else shutil.which("docker")
-        if not self.answers():
+        if os.environ.get("AVIARY_ENGINE") or not self.answers():
             self.start_daemon()
         words = [[shutil.which("docker-compose") or "", ], [self.client, "compose"]]
         self.compose_words = next((each for each in words if each[0] and subprocess.run(
@@ -43,8 +50,15 @@ class Engine:
     def start_daemon(self):
         if os.geteuid() != 0 or not shutil.which("dockerd"):
             raise NoEngine("no container engine runs, and only root can start one")
+        # The launcher, compose and Testcontainers read this variable too.
+        host = os.environ["DOCKER_HOST"] = f"unix://{SOCKETS}/docker.sock"
+        if self.answers():
+            return
+        SOCKETS.mkdir(exist_ok=True)
+        data = pathlib.Path(os.environ.get("AVIARY_ENGINE") or "/var/lib/aviary-test-engine").resolve()
+        words = ["dockerd", "--host", host, "--data-root", data, "--exec-root", SOCKETS, "--pidfile", SOCKETS / "pid"]
         log = open(places.TOOLS / "dockerd.log", "w")
-        self.daemon = subprocess.Popen(["dockerd"], stdout=log, stderr=subprocess.STDOUT)
+        self.daemon = subprocess.Popen(words, stdout=log, stderr=subprocess.STDOUT)
 
         def up():
             assert self.daemon.poll() is None, "dockerd has ended"
@@ -56,6 +70,9 @@ class Engine:
             raise NoEngine(f"dockerd cannot run here: {error}; see {log.name}") from None
 
     def stop_daemon(self):
+        os.environ.pop("DOCKER_HOST", None)
+        if self.former_host:
+            os.environ["DOCKER_HOST"] = self.former_host
         if self.daemon:
             self.daemon.terminate()
             self.daemon.wait(60)
