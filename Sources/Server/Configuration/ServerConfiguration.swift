@@ -174,6 +174,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var hasKeeperExtensions = true
     /// The availability zone of this server, for ClickHouse (`aviary.zone`).
     package var zone: String?
+    /// The client addresses for watchers of `/zookeeper/config` (`aviary.advertiseAddresses`).
+    package var advertisedAddresses = AdvertisedAddresses.auto
     /// The duration from which a request counts as slow (`aviary.slowRequestMs`); 0 is never.
     package var slowRequestMilliseconds: Int64 = 1000
     /// The collector that gets the spans of requests (`aviary.otlpEndpoint`); nil if there is none.

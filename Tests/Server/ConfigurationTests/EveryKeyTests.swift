@@ -63,7 +63,7 @@ private let effective = [
     "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
     "metricsProvider.exportJvmInfo=false", "4lw.commands.whitelist=*", "audit.enable=true",
     "aviary.ioThreads=2", "aviary.keeperExtensions=false", "aviary.zone=a",
-    "aviary.recordClients=false", "aviary.slowRequestMs=1",
+    "aviary.recordClients=false", "aviary.slowRequestMs=1", "aviary.advertiseAddresses=never",
     "aviary.foundingId=true", "aviary.verifyPeers=false",
     "aviary.otlpEndpoint=http://h:4318",
     "aviary.jmxExporter=7071:lowercase", "aviary.jmxExporter=[::1]:7071:/a.yml",

@@ -93,6 +93,7 @@ extension ConfigurationKey {
         .flag("aviary.recordClients", \.recordsClients),
         .flag("aviary.keeperExtensions", \.hasKeeperExtensions),
         .text("aviary.zone", \.zone),
+        ConfigurationKey(AdvertisedAddresses.key) { $0.readAdvertised($1.value.trimmed, $1) },
         .number("aviary.ioThreads", 0...64) { $0.ioThreadCount = Int($1) },
         .number("aviary.slowRequestMs", .fromZero) { $0.slowRequestMilliseconds = $1 },
         ConfigurationKey("aviary.otlpEndpoint") { $0.readCollector($1.value.trimmed, $1) },
@@ -128,6 +129,13 @@ extension ServerConfigurationParser {
             return error("admin.commandURL=\(value): a path is needed, such as /commands", entry)
         }
         configuration.admin.commandURL = value.hasSuffix("/") ? String(value.dropLast()) : value
+    }
+
+    fileprivate mutating func readAdvertised(_ value: String, _ entry: PropertiesFile.Entry) {
+        guard let choice = AdvertisedAddresses(rawValue: value.lowercased()) else {
+            return error("\(entry.key)=\(value): it must be auto, always or never", entry)
+        }
+        configuration.advertisedAddresses = choice
     }
 
     fileprivate mutating func readCollector(_ value: String, _ entry: PropertiesFile.Entry) {

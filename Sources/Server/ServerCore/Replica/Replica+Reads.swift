@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // Reads are answered from this server's own tree, without intermediate copies: the path is looked
@@ -73,10 +74,36 @@ extension Replica {
         let (path, wantsWatch) = try pathAndWatch(&reader)
         guard let index = tree.find(path) else { throw .noNode }
         try requireRead(index, connection)
-        if wantsWatch { watch(Path(Array(copying: path)), in: registry, watcher(connection)) }
+        var advertised: [UInt8]?
+        if wantsWatch {
+            let watched = Path(Array(copying: path))
+            watch(watched, in: registry, watcher(connection))
+            if registry == .data, watched == Preparation.configurationPath {
+                advertised = advertisedMembers(to: connection)
+            }
+        }
         let start = connection.output.count
-        write(index, &connection.output)
+        if let advertised {
+            var stat = tree.stat(of: index)
+            stat.dataLength = Int32(advertised.count)
+            connection.output.writeBuffer(advertised)
+            stat.write(to: &connection.output)
+        } else {
+            write(index, &connection.output)
+        }
         measureRead(path, index, registry, connection.output.count - start + unsent)
+    }
+
+    /// Returns `/zookeeper/config` for a client that watches it; nil if it gets the stored text.
+    ///
+    /// Tools that change or examine the members read without a watch, and need the stored text.
+    private func advertisedMembers(to connection: Connection) -> [UInt8]? {
+        guard let stored = database.membership else { return nil }
+        let address = AddressCredential.text(of: connection.address)
+        let shown = settings.advertisedAddresses.shown(
+            stored, isLocal: address.hasPrefix("127.") || address == "0:0:0:0:0:0:0:1",
+            usesTLS: connection.isSecure, isPortUnified: settings.isClientPortUnified)
+        return shown == stored ? nil : Array(shown.text.utf8)
     }
 
     func requireRead(

@@ -39,6 +39,10 @@ package struct ReplicaSettings: Sendable {
     package var hasKeeperExtensions = true
     /// The availability zone of this server (`aviary.zone`).
     package var zone: String?
+    /// The client addresses for watchers of `/zookeeper/config` (`aviary.advertiseAddresses`).
+    package var advertisedAddresses = AdvertisedAddresses.auto
+    /// Whether the client port also accepts TLS (`client.portUnification`).
+    package var isClientPortUnified = false
     /// Whether hard limits of quotas refuse writes (`enforceQuota`).
     package var enforcesQuotas = false
     /// The most reads in one multiRead (`multiRead.maxOps`); nil is no limit.

@@ -45,6 +45,8 @@ extension RunningServer {
         settings.shares = ShareSettings()
         settings.hasKeeperExtensions = configuration.hasKeeperExtensions
         settings.zone = configuration.zone
+        settings.advertisedAddresses = configuration.advertisedAddresses
+        settings.isClientPortUnified = configuration.isClientPortUnified
         settings.localSessionsEnabled = configuration.localSessionsEnabled
         settings.localSessionsUpgradingEnabled = configuration.localSessionsUpgradingEnabled
         settings.readOnlyModeEnabled = configuration.readOnlyModeEnabled
