@@ -10,6 +10,8 @@ x-server: &server
   image: ${AVIARY_IMAGE:-aviary}
   read_only: true
   environment:
+    # Clients on the host do not know these names, so Curator must keep its connect string.
+    ZOO_CFG_aviary_advertiseAddresses: never
     ZOO_SERVERS: >-
       server.1=zoo1:2888:3888;2181
       server.2=zoo2:2888:3888;2181

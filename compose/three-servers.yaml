@@ -7,6 +7,8 @@ x-server: &server
   restart: unless-stopped
   read_only: true
   environment:
+    # Clients on the host do not know these names, so Curator must keep its connect string.
+    ZOO_CFG_aviary_advertiseAddresses: never
     ZOO_SERVERS: >-
       server.1=zoo1:2888:3888;2181
       server.2=zoo2:2888:3888;2181

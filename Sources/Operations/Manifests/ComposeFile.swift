@@ -15,7 +15,8 @@ package enum ComposeFile {
         let variables = ContainerVariables(spec: spec.inContainers())
         let members = ContainerVariables.members(placed).map { "    \($0)\n" }.joined()
         let serverCount = variables.serverCount
-        let common = (try variables.common().filter { $0.name != serverCount.name } + [serverCount])
+        let shared = try variables.common(isForwarded: true)
+        let common = (shared.filter { $0.name != serverCount.name } + [serverCount])
             .map { "  \($0.name): \(RenderText.quotedForExpansion($0.value))\n" }.joined()
         let published = publishedPorts(spec)
         let connect = published.map { "localhost:\($0.client)" }.joined(separator: ",")

@@ -332,7 +332,7 @@ package struct KubernetesManifests {
         let fixed = [
             "ZOO_STANDALONE_ENABLED", "ZOO_CFG_reconfigEnabled", container.serverCount.name,
         ]
-        let environment = try (container.common() + container.own(ports)).filter {
+        let environment = try (container.common(isForwarded: true) + container.own(ports)).filter {
             !fixed.contains($0.name)
         }.map {
             "            - {name: \($0.name), value: \(RenderText.quotedForExpansion($0.value))}\n"

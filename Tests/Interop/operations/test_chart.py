@@ -57,7 +57,8 @@ def test_values_reach_the_server() -> None:
     variables = {each["name"]: each.get("value") for each in container["env"]}
     assert len(variables) == len(container["env"])
     assert variables.items() >= {"ZOO_CFG_jute_maxbuffer": "4194304", "ZOO_CFG_EXTRA": "a_b=true", "ZOO_LOG_LEVEL": "warn",
-                                 "ZOO_CFG_ssl_quorum_protocol": "$$(X)", "ZOO_DATA_LOG_DIR": "/datalog"}.items()
+                                 "ZOO_CFG_ssl_quorum_protocol": "$$(X)", "ZOO_DATA_LOG_DIR": "/datalog",
+                                 "ZOO_CFG_aviary_advertiseAddresses": "never"}.items()
     version = subprocess.run([places.aviary_binary(), "--version"], text=True, capture_output=True).stdout.split()[0]
     assert container["image"] == f"example.com/aviary:{version}"
 

@@ -15,6 +15,8 @@
 {{- $v := .Values }}
 {{- $keys := pick $v "tickTime" "initLimit" "syncLimit" "maxClientCnxns" "maxSessionTimeout" "snapCount" "preAllocSize" "autopurge" }}
 {{- $_ := set $keys "clientPort" $v.containerPorts.client }}
+{{- /* Curator must keep the name of the Service: the addresses of pods change. */}}
+{{- $_ := set $keys "aviary.advertiseAddresses" "never" }}
 {{- $_ := set $keys "admin.enableServer" true }}
 {{- $_ := set $keys "admin.serverPort" $v.containerPorts.adminServer }}
 {{- with $v.fourlwCommandsWhitelist }}{{ $_ := set $keys "4lw.commands.whitelist" . }}{{ end }}

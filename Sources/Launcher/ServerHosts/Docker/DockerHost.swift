@@ -164,6 +164,9 @@ final class DockerHost: ServerHost {
             "--label", "aviary.folder=\(folder.path)",
             "--volume", "\(folder.containerName):\(folder.path)",
             "--env", "ZOO_MY_ID=\(server.id)", "--env", "AVIARY_LOG_FILE=\(folder.logPath)",
+            // Only containers know the members' names. In zoo.cfg this default would be a pending
+            // change of every older ensemble. The same key in the spec overrides it.
+            "--env", "JDK_JAVA_OPTIONS=-Dzookeeper.aviary.advertiseAddresses=never",
             "--health-cmd", "aviary health --live --server localhost:\(server.ports.client)" + keys,
         ]
         for name in ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT", "AVIARY_CORES"]

@@ -35,8 +35,14 @@ package struct ContainerVariables {
     ]
 
     /// Returns the variables that all servers have in common, without their list.
-    package func common() throws(LauncherError) -> [Variable] {
+    ///
+    /// `isForwarded`: whether clients come through published ports or a Service, and not to the
+    /// addresses of the members.
+    package func common(isForwarded: Bool = false) throws(LauncherError) -> [Variable] {
         var entries = ContainerVariables.defaults
+        if isForwarded {
+            entries.append(ConfigEntry(key: "aviary.advertiseAddresses", value: "never"))
+        }
         for entry in spec.config {
             entries.removeAll { $0.key == entry.key }
             entries.append(entry)
