@@ -96,7 +96,7 @@ for name in os-release debian_version; do
 done
 cat >"$root/usr/share/doc/SOURCES" <<END
 Besides Aviary, this image has unchanged files of the source packages below, as NAME=VERSION.
-To get the source code, type 'apt-get source NAME=VERSION' on the system that /etc/os-release names.
+To get the source code, type 'apt-get source NAME=VERSION' on the system that /etc/os-release names, with deb-src in apt's sources.
 Debian keeps earlier versions at https://snapshot.debian.org/package/NAME/VERSION/
 
 END
