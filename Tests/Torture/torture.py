@@ -66,6 +66,7 @@ class Run:
     def __init__(self, plan, folder, seconds):
         self.plan, self.folder, self.seconds = plan, pathlib.Path(folder), seconds
         self.began = time.monotonic()
+        (self.folder / "plan.json").write_text(json.dumps(plan))
         self.faults = open(self.folder / "faults.txt", "w", buffering=1)
         self.complaints = []
         self.clients = []
@@ -77,7 +78,6 @@ class Run:
         from nemesis import Nemesis
         from world import World
         plan = self.plan
-        (self.folder / "plan.json").write_text(json.dumps(plan))
         count = len(plan["kinds"])
         network = proxies.Proxies(count, plan["distance"]) if plan["proxies"] else namespaces.Namespaces(count)
         threads = {"aviary.ioThreads": None} if plan.get("cores") else {}
