@@ -356,7 +356,7 @@ def test_tls_only_server_has_no_plain_port_for_other_hosts(engine, tmp_path):
     """Environment variables configure the first server. The user's own zoo.cfg configures the second server."""
     import subprocess
     for parent in (tmp_path, *tmp_path.parents[:2]):
-        parent.chmod(0o755)
+        parent.chmod(parent.stat().st_mode | 0o755)
     subprocess.run([str(FILES / "certificates.sh"), str(tmp_path / "tls")], check=True, timeout=30)
     (tmp_path / "tls").chmod(0o755)
     keys = ["ssl.keyStore.location=/tls/server.pem", "ssl.trustStore.location=/tls/ca.pem", "secureClientPort=2281"]
@@ -385,7 +385,7 @@ def test_commands_work_beside_a_server_that_requires_certificates_and_logins(eng
             "admin.enableServer=false"]
     (authority.folder / "zoo.cfg").write_text("\n".join(["dataDir=/data", "secureClientPort=2281", *keys]))
     for path in (*authority.folder.iterdir(), authority.folder, tmp_path, *tmp_path.parents[:2]):
-        path.chmod(0o755)
+        path.chmod(path.stat().st_mode | 0o755)
     variables = ["ZOO_CONF_DIR=/tls"] if has_own_file else [
         "ZOO_ENABLE_AUTH=yes", "ZOO_SERVER_USERS=ann", "ZOO_SERVER_PASSWORDS=secret",
         f"ZOO_CFG_EXTRA={' '.join(keys)} aviary.plainClients=refuse sessionRequireClientSASLAuth=true"]
@@ -628,7 +628,7 @@ def test_rendered_compose_file_starts_an_ensemble_with_tls(engine, project, tmp_
     from harness import clients
     tls = tmp_path / "tls"
     for folder in (tmp_path, *tmp_path.parents[:2]):
-        folder.chmod(0o755)
+        folder.chmod(folder.stat().st_mode | 0o755)
     subprocess.run([str(FILES / "certificates.sh"), str(tls)], check=True, timeout=30)
     tls.chmod(0o755)
     spec = tmp_path / "spec.yaml"
@@ -703,7 +703,7 @@ def test_secured_compose_file_accepts_only_clients_with_certificates(project, tm
     tls = tmp_path / "tls"
     tmp_path.chmod(0o755)
     for parent in tmp_path.parents[:2]:
-        parent.chmod(0o755)
+        parent.chmod(parent.stat().st_mode | 0o755)
     subprocess.run([str(FILES / "certificates.sh"), str(tls)], check=True, timeout=30)
     tls.chmod(0o755)
     text = re.sub(r"\n.*build: .*", "", (FILES / "secured.yaml").read_text()).replace("${TLS_DIRECTORY:-./tls}", str(tls))
