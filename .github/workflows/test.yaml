@@ -28,7 +28,7 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: .build/tests
-          key: tests-${{ hashFiles('Package.swift', 'Tests/run.py') }}
+          key: tests-${{ hashFiles('Package.swift', 'Tests/runner/plans.py') }}
           restore-keys: tests-
       - if: ${{ !inputs.target }}
         run: .ci/run

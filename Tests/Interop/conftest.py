@@ -54,7 +54,8 @@ def pytest_addoption(parser):
 def pytest_collection_modifyitems(config, items):
     selection.choose(config, items)
     if config.getoption("--under-test") == "aviary":
-        places.aviary_binary()  # without a binary, fail once here and not in every test
+        if config.getoption("--part") != "builds":
+            places.aviary_binary()  # without a binary, fail once here and not in every test
         return
     for item in items:
         if item.get_closest_marker("ours"):

@@ -42,10 +42,6 @@ def prepare(module: str) -> Command:
     return Command(TOOLS / "python", "-c", f"from harness.{module} import prepare; prepare()", PYTHONPATH=INTEROP)
 
 
-def release() -> Stage:
-    return Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True)
-
-
 def style() -> list[Stage]:
     return [
         Stage("style", lambda: [Command("swift", "format", "lint", "--strict", "--recursive", "--parallel", "Package.swift", "Sources", "Tests")]),
@@ -110,7 +106,8 @@ def sources(*folders: str) -> list[pathlib.Path]:
 
 
 def full() -> list[Stage]:
-    builds = [build(), tools("cleanroom", "browser", "clickhouse", "applications", "cluster"), release(),
+    builds = [build(), tools("releases", "browser", "clickhouse", "applications", "cluster"),
+              Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True),
               Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("build",), is_build=True),
               Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]
     built = tuple(stage.name for stage in builds)
@@ -132,7 +129,7 @@ def full() -> list[Stage]:
 
 
 def clones() -> list[Stage]:
-    return [tools("cleanroom"), release(), Stage("clones", lambda: [Command(*pytest("builds"), **RELEASED)], ("release",))]
+    return [tools("releases"), Stage("clones", lambda: [Command(*pytest("builds"))], ("tools",))]
 
 
 def unit() -> list[Stage]:
