@@ -64,6 +64,18 @@ package final class BackupKeeper {
         } catch { tell("the backup cannot be started: \(String(describing: error))") }
     }
 
+    /// Restarts a backup that runs another program than `binary`, as after an upgrade.
+    ///
+    /// Only Linux shows the program of a process.
+    package func restartIfOutdated(tell: (Message) -> Void) {
+        guard let pid = folder.backupProcess, let running = FileStatus("/proc/\(pid)/exe"),
+            FileStatus(binary)?.isSameFile(as: running) == false
+        else { return }
+        stop()
+        starts = BackupStarts()
+        tend(tell: tell)
+    }
+
     /// Ends the backup, even if another process started it, and waits for its exit.
     package func stop() {
         var told: Set<Int32> = []

@@ -49,6 +49,7 @@ package final class SupervisorRun {
             return servers.instances()?.values.allSatisfy { $0 == .stopped } == true
                 ? .allStopped : .standby
         }
+        if members == nil { upgradeBackup() }
         members = members ?? watchMembers()
         switch await restarts.pass() {
         case .again: break
@@ -60,6 +61,11 @@ package final class SupervisorRun {
         servers.renewCertificates(tell: tell)
         backup.tend(tell: tell)
         return .active
+    }
+
+    /// Gives the backup the installed program, if this is the active supervisor.
+    package func upgradeBackup() {
+        if lock != nil { backup.restartIfOutdated(tell: tell) }
     }
 
     /// Starts the work that needs only the leader, on a thread that no hanging host holds up.

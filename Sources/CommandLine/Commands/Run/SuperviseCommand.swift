@@ -91,6 +91,8 @@ struct SuperviseCommand: AsyncParsableCommand {
             last = result
             if isReplaced(found.binary, program) {
                 say("\(found.binary) is a new program, so this supervisor makes way")
+                // After a rollback to 0.1.0, the next supervisor would not do this.
+                run.upgradeBackup()
                 await run.end()
                 // A service manager starts the next one.
                 guard isBackground else { throw ExitCode(ExitStatus.interrupted.rawValue) }
