@@ -134,6 +134,8 @@ extension ZooKeeperClient {
         let request = WatchableRequest(path: path, watch: watch.isSet)
         let intent = watch.request(.data, path)
         let body = try await call(.getData, path: path, watch: intent) { request.write(to: &$0) }
+        // A read with a watch may lack the client addresses (`aviary.advertiseAddresses`).
+        if watch.isSet { return try await getConfig() }
         return try decode(body, path: path) { reader throws(JuteError) in
             try ZnodeData(from: &reader)
         }

@@ -25,10 +25,10 @@ def classes(tmp_path_factory):
 @pytest.fixture
 def survive(classes):
     """survive(addresses, restart, tls) writes before and after two rounds of restarts, and returns Curator's last connect string."""
-    def run(addresses, restart, tls=None):
+    def run(addresses, restart, tls=None, inside=()):
         keys = ["client.secure=true", "clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
                 f"ssl.keyStore.location={tls}/client.pem", f"ssl.trustStore.location={tls}/ca.pem"] if tls else []
-        curator = partners.Program("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dlog4j2.level=OFF",
+        curator = partners.Program(*inside, "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dlog4j2.level=OFF",
                                    *(f"-Dzookeeper.{key}" for key in keys), "-cp", f"{classes}:{JARS}", "CuratorRestarts", addresses)
         try:
             for rounds in range(3):
@@ -72,6 +72,7 @@ def test_only_a_read_with_a_watch_loses_the_addresses(launch, kazoo, tmp_path, v
     stored = client.get(CONFIG)[0]
     assert stored.count(b";") == 3
     assert watched(client) == (stored if value == "auto" else re.sub(rb";.*", b"", stored))
+    assert stored.decode() in launch("cli", "config", "-w")
 
 
 @pytest.mark.machine
@@ -135,6 +136,17 @@ def test_curator_stays_at_the_ports_of_a_compose_file(module_engine, launch, sur
         assert survive(addresses, lambda: compose("restart"), tls if name == "secured" else None) == addresses
     finally:
         module_engine.tidy()
+
+
+@pytest.mark.budget(900)
+def test_curator_stays_at_the_service_of_the_chart(cluster, survive):
+    def roll():
+        cluster.kubectl("rollout", "restart", "statefulset", cluster.name)
+        cluster.wait_ready(3)
+    cluster.helm({"replicaCount": 3})
+    cluster.wait_members(3)
+    service = f"{cluster.name}.{cluster.namespace}:2181"
+    assert survive(service, roll, inside=cluster.inside) == service
 
 
 def test_all_forms_with_forwarded_ports_advertise_no_addresses(launch):
