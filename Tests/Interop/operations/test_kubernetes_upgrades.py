@@ -16,7 +16,7 @@ from harness.cluster import Namespace, say
 from harness.manifests import render
 from harness.waiting import eventually
 
-pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(900)]
+pytestmark = [pytest.mark.ours, pytest.mark.budget(900)]
 FORMER = clusters.FILES / "former-chart"
 
 
