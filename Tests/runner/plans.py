@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 from .record import tracked
-from .stages import RECORD, ROOT, Command, Stage, say
+from .stages import LOGS, RECORD, ROOT, Command, Stage, say
 
 INTEROP = ROOT / "Tests" / "Interop"
 TOOLS = ROOT / ".build-interop" / "venv" / "bin"
@@ -89,7 +89,9 @@ def rest() -> list[Stage]:
 
 def remaining(stage: str, *words: object) -> list[Command]:
     """Runs the tests of a stage that have not passed yet, against the release."""
-    return [Command(*pytest("all", "--stage", stage, "-p", "runner.continuing", f"--record={RECORD}", *words), good=(0, NO_TEST_LEFT),
+    # The report keeps what tests have measured or recorded.
+    report = f"--junit-xml={LOGS / stage}.xml", "-o", "junit_family=xunit1", "-o", "junit_logging=out-err"
+    return [Command(*pytest("all", "--stage", stage, "-p", "runner.continuing", f"--record={RECORD}", *report, *words), good=(0, NO_TEST_LEFT),
                     PYTHONPATH=ROOT / "Tests", **RELEASED)]
 
 

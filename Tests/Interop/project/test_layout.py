@@ -9,7 +9,7 @@ from harness import places
 
 pytestmark = pytest.mark.ours
 
-GROUPS = {"client", "server", "launcher", "operations", "command_line", "project"}
+GROUPS = {"applications", "client", "server", "launcher", "operations", "command_line", "project"}
 
 
 def imported_names(file: Path) -> Iterator[str]:
