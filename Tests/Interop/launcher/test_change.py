@@ -117,6 +117,7 @@ def test_roll_restarts_every_server_and_the_leader_last(aviary, load):
     writing.end(aviary)
 
 
+@pytest.mark.alone
 def test_the_leader_is_moved_under_load(aviary, load):
     """The leader hands over without an election. The test prints the longest pause of the launcher's test client for each move."""
     aviary.do("up", "--detach", steady(aviary.folder))

@@ -116,6 +116,7 @@ class Comparer(Replacer):
             self.results.append(error)
 
 
+@pytest.mark.alone
 def test_digests_agree_after_each_step_and_pauses_are_short_once_aviary_leads(tmp_path, make_ensemble):
     aviary = Launcher(tmp_path)
     ensemble = make_ensemble(["apache"] * 5).start().wait_ready()

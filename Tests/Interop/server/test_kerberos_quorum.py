@@ -54,6 +54,7 @@ def test_an_election_needs_no_kdc_and_a_new_process_joins_when_it_is_back(realm,
     ensemble.wait_ready()
 
 
+@pytest.mark.alone
 def test_a_silent_leader_costs_no_more_with_a_frozen_kdc(realm, secured):
     """A busy machine only adds to the time, so the best of several elections counts."""
     ensemble, times = secured(config={"aviary.leaderTimeoutMs": None}), []

@@ -149,6 +149,7 @@ def test_overlapping_crowds_get_what_they_may_read_in_order(server):
 
 @pytest.mark.parametrize("count", [0, 1], ids=["one-thread", "io-thread"])
 @pytest.mark.parametrize("write", [watchers.steady, watchers.burst], ids=["steady", "burst"])
+@pytest.mark.alone
 def test_a_bystander_of_a_thousand_watchers_is_answered(make_ensemble, count, write):
     ensemble = make_ensemble(3, config={"aviary.ioThreads": count}).start().wait_ready()
     # On any machine, the I/O thread is now slower than the thread that gives it work.
