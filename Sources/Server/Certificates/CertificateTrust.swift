@@ -19,7 +19,7 @@ struct CertificateTrust: Sendable {
     /// All certificates of the trust store, as DER.
     private let trusted: Set<[UInt8]>
     private let issuers: [ChainCertificate]
-    /// Whether all certificates of the trust store can be read here. The others issue nothing.
+    /// Whether all certificates of the trust store can be read here; the others issue nothing.
     private let isWhole: Bool
 
     init(_ trusted: [NIOSSLCertificate]) {

@@ -6,7 +6,7 @@ struct CertificateFields {
     let key: ASN1Node
     let hasRSAKey: Bool
     private let whole: ASN1Node
-    /// The index of the serial number. Algorithm, issuer, validity, subject and key follow it.
+    /// The index of the serial number; algorithm, issuer, validity, subject and key follow it.
     private let serial: Int
 
     init(_ whole: ASN1Node) throws {
@@ -18,7 +18,7 @@ struct CertificateFields {
     }
 
     /// Returns the certificate with stand-ins for the serial number, which may be negative, and for
-    /// all that is about RSA. Names and extensions keep their meaning.
+    /// all that is about RSA.
     func forStrictParser() throws -> [UInt8] {
         var coder = DER.Serializer()
         try coder.appendConstructedNode(identifier: .sequence) { coder in

@@ -20,7 +20,7 @@ struct ChainCertificate: Sendable {
         var oid: ASN1ObjectIdentifier { [2, 5, 29, rawValue] }
     }
 
-    /// The fields. The serial number, an RSA key and its algorithm are not the true ones.
+    /// The fields; the serial number, an RSA key and its algorithm are not the true ones.
     let certificate: Certificate
     /// The same certificate in the TLS library, which knows its dates.
     let original: NIOSSLCertificate
