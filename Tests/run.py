@@ -14,6 +14,7 @@ On macOS it runs the style check, the unit tests and a smoke run, and names the 
 """
 from __future__ import annotations
 
+import signal
 import sys
 
 from runner import plans, report, stages
@@ -34,6 +35,8 @@ def main(part: str = "first", *names: str) -> int:
 
 
 if __name__ == "__main__":
+    # A background job of a shell would ignore it, and go on with the next stage.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     try:
         sys.exit(main(*sys.argv[1:]))
     except KeyboardInterrupt:

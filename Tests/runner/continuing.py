@@ -11,6 +11,9 @@ import pytest
 
 from .record import Record, fingerprint, tracked
 
+# pytest runs only those of the client.
+SWIFT_TESTS = r"Tests/(?!Client/|Interop/).*\.swift"
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--record", type=pathlib.Path, help="the file of the tests that have passed")
@@ -25,7 +28,8 @@ class PassedTests:
         self.config, self.record = config, Record(config.getoption("--record"))
         self.not_passed: set[str] = set()
         self.called: set[str] = set()
-        files = set(tracked(pathlib.Path.cwd()))
+        root = pathlib.Path.cwd()
+        files = {file for file in tracked(root) if not re.fullmatch(SWIFT_TESTS, str(file.relative_to(root)))}
         tests, pages = ({file for file in files if file.match(pattern)} for pattern in ("test_*.py", "*.md"))
         common, manual = fingerprint(files - tests - pages), fingerprint(pages)
         self.inputs = {file: common + fingerprint([file]) + (manual if re.search(r"\.md[\"']|Documentation", file.read_text()) else "")

@@ -52,8 +52,11 @@ def style() -> list[Stage]:
 
 
 def swift_tests(*choice: str, part: str = "quick", priority: tuple[object, ...] = ()) -> Command:
-    return Command(*priority, "swift", "test", *OPTIONS, "--skip-build", "--parallel", *choice,
-                   TESTS_PART=part, TEST_PROGRAMS=BUILD / "debug", AVIARY_TEST_BUILD=1)
+    words = ["swift", "test", *OPTIONS, "--skip-build", "--parallel"]
+    if priority and sys.platform == "linux":
+        # SwiftPM does not pass a priority on.
+        words = [*priority, BUILD / "debug" / "aviaryPackageTests.xctest", "--testing-library", "swift-testing"]
+    return Command(*words, *choice, TESTS_PART=part, TEST_PROGRAMS=BUILD / "debug", AVIARY_TEST_BUILD=1)
 
 
 def isolated(workers: int) -> list[str]:
@@ -112,20 +115,21 @@ def full() -> list[Stage]:
               Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True),
               Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("build",), is_build=True),
               Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]
+    # To mend the style changes sources, after which all tests would run again.
+    builds += style()
     built = tuple(stage.name for stage in builds)
     tests = [
-        *style(),
         Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS, part="all")], built, inputs=lambda: tracked(ROOT)),
         Stage("machine", lambda: remaining("machine"), built, ("unit",)),
+        Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("machine",)),
         # Most of these tests wait for servers, most of the time.
-        Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("unit",)),
-        Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("interop", "machine")),
+        Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("kubernetes",)),
         Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, part="all", priority=IDLE)], built, ("unit",),
               lambda: sources("Tests/Testing/")),
-        Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("simulations",)),
-        Stage("mutants", mutants, built, ("unit",), lambda: [SIMULATE, ROOT / "Tests" / "mutants.py"]),
+        Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("unit",)),
+        Stage("mutants", mutants, built, ("platforms",), lambda: [SIMULATE, ROOT / "Tests" / "mutants.py"]),
         Stage("seeds", lambda: [Command(*IDLE, SIMULATE, *KINDS, "--first", seed, "--seeds", SEEDS_AT_ONCE)
-                                for seed in range(1, SEEDS, SEEDS_AT_ONCE)], built, ("platforms",), lambda: [SIMULATE]),
+                                for seed in range(1, SEEDS, SEEDS_AT_ONCE)], built, ("simulations",), lambda: [SIMULATE]),
     ]
     return [*builds, *tests, Stage("alone", lambda: remaining("alone"), built, tuple(stage.name for stage in tests))]
 
