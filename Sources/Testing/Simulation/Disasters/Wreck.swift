@@ -13,6 +13,8 @@ struct Wreck {
     private(set) var inForce: Membership?
     /// The znodes of its history, with the transactions that created them.
     private(set) var znodes: [Path: Zxid] = [:]
+    /// The sessions that its log closes, with those transactions.
+    private var closed: [SessionID: Zxid] = [:]
 
     /// Reads a disk as it would be after a power failure now; nil if there is no history on it.
     init?(_ server: SimulatedServer, seed: UInt64) throws(StorageError) {
@@ -63,6 +65,8 @@ struct Wreck {
 
     private mutating func replay(_ entry: LogEntry) {
         guard let transaction = try? Transaction(decoding: entry.bytes) else { return }
+        let header = transaction.header
+        if header.type == .closeSession { closed[header.session] = entry.zxid }
         let parts =
             if case .multi(let all) = transaction.body { all } else { [transaction.body] }
         // A multi that has failed changes nothing.
@@ -82,6 +86,7 @@ struct Wreck {
             copy.remains.epoch = nil
             copy.remains.last = min(remains.last, committed)
             copy.znodes = znodes.filter { $0.value <= committed }
+            copy.remains.sessions.formUnion(closed.filter { $0.value > committed }.keys)
         }
         return copy
     }
