@@ -11,8 +11,8 @@ import pytest
 
 from .record import Record, fingerprint, tracked
 
-# pytest runs only those of the client.
-SWIFT_TESTS = r"Tests/(?!Client/|Interop/).*\.swift"
+# Of the tests in Swift and the simulator, pytest runs only the tests of the client.
+SWIFT_TESTS = r"(Tests/(?!Client/|Interop/)|Sources/Testing/).*\.swift"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

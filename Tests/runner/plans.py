@@ -120,10 +120,10 @@ def full() -> list[Stage]:
     built = tuple(stage.name for stage in builds)
     tests = [
         Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS, part="all")], built, inputs=lambda: tracked(ROOT)),
-        Stage("machine", lambda: remaining("machine"), built, ("unit",)),
-        Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("machine",)),
         # Most of these tests wait for servers, most of the time.
-        Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("kubernetes",)),
+        Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("unit",)),
+        Stage("machine", lambda: remaining("machine"), built, ("interop",)),
+        Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("machine",)),
         Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, part="all", priority=IDLE)], built, ("unit",),
               lambda: sources("Tests/Testing/")),
         Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("unit",)),

@@ -1,5 +1,5 @@
 name: Prepare tests
-description: Gives Swift's container what the tests need besides. Tests/Interop/setup.sh installs the rest.
+description: Gives Swift's container what the tests need. Tests/Interop/setup.sh installs the rest.
 runs:
   using: composite
   steps:
