@@ -148,7 +148,7 @@ let package = Package(
             "Server/ServerProbes",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "ClientLogins",
-                "Configuration", "Formats", "NIOCore", "NIOPosix", "NIOSSL", "Storage",
+                "Configuration", "Formats", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Storage",
                 "SystemCalls",
             ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode

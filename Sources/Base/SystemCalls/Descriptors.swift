@@ -44,6 +44,7 @@ package struct SystemError: Error, Hashable, CustomStringConvertible, Sendable {
     package static let addressInUse = SystemError(EADDRINUSE), timedOut = SystemError(ETIMEDOUT)
     package static let addressUnavailable = SystemError(EADDRNOTAVAIL)
     package static let connectionRefused = SystemError(ECONNREFUSED)
+    package static let connectionReset = SystemError(ECONNRESET)
 
     package static let nameTooLong = SystemError(ENAMETOOLONG)
 

@@ -23,8 +23,12 @@ package enum Shell {
             input: StandardInput(),
             findTLS: { servers in
                 // A client with TLS knows itself why it reaches no server.
-                usesTLS(arguments) || (try? security.configuration()) != nil
-                    ? nil : await TLSProbe.firstServer(servers)
+                guard !usesTLS(arguments), (try? security.configuration()) == nil else { return nil }
+                // All servers usually have the same settings.
+                let places = ((try? ConnectString(servers).servers) ?? []).prefix(3).map {
+                    ProbeAddress(host: $0.host, port: $0.port)
+                }
+                return zip(places, Probe.speaksTLS(places)).first { $1 }?.0.text
             },
             dial: { options, console, servers, onEvent throws(CommandFailure) in
                 // The command `connect` can lead to servers that must not get the password.

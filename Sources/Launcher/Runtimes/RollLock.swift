@@ -56,7 +56,7 @@ struct RollLock: ~Copyable {
     /// The servers are known by their addresses: another host can have the same ids and ports.
     private static func mark(of spec: EnsembleSpec) -> String {
         let first = spec.servers.min { $0.id < $1.id }
-        let host = first.map { FourLetterClient.names(of: $0.host)?.min() ?? $0.host } ?? ""
+        let host = first.map { Probe.names(of: $0.host)?.min() ?? $0.host } ?? ""
         let letters = "\(host)-\(first?.ports.quorum ?? 0)".map { $0 == "/" ? "-" : $0 }
         return String(letters)
     }

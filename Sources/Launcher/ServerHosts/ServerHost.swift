@@ -98,7 +98,7 @@ extension ServerHost {
     func inspect(_ path: String, measuresSpeed: Bool) -> DirectoryFacts {
         MachineProbe.inspect(path, measuresSpeed: measuresSpeed)
     }
-    package func addresses(of host: String) -> [String]? { FourLetterClient.names(of: host) }
+    package func addresses(of host: String) -> [String]? { Probe.names(of: host) }
     func taken(_ ports: Ports) -> [ServerFacts.TakenPort] { MachineProbe.taken(ports) }
 }
 

@@ -48,7 +48,7 @@ package struct ClientSource: Sendable {
             case .administration(let host, let port, let authentication):
                 let place = ProbeAddress(host: host, port: port)
                 for _ in 0..<Reader.answersMax {
-                    let answer = AdminAnswer.ask(
+                    let answer = Probe.command(
                         "connections?records=\(next)", [place], authentication: authentication)
                     guard let found = Reader.records(answer.first ?? nil), found.next != next else {
                         return

@@ -60,10 +60,7 @@ package struct ConsolePlace {
     /// Only the server knows whether it could open its port.
     static func ports(of servers: [ServerFolder]) -> [Int?] {
         let running = servers.indices.filter { ServerProcess(servers[$0]).pid != nil }
-        let answers = FourLetterClient.ask(
-            running.map {
-                FourLetterClient.Question("mntr", at: servers[$0].clientPlace)
-            })
+        let answers = ProbeAddress.ask("mntr", running.map { servers[$0].clientPlace })
         var ports = [Int?](repeating: nil, count: servers.count)
         for (index, answer) in zip(running, answers) {
             ports[index] = ServerFigures(answer).count("zk_admin_port")

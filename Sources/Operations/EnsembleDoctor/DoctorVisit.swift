@@ -79,8 +79,7 @@ struct DoctorVisit {
         guard let leader,
             let folder = ensemble.servers.first(where: { $0.server.id == leader.id })
         else { return nil }
-        let question = FourLetterClient.Question("conf", at: folder.clientPlace)
-        return FourLetterClient.ask([question])[0].flatMap { Membership.shown(in: $0) }
+        return ProbeAddress.ask("conf", [folder.clientPlace])[0].flatMap(Membership.shown)
     }
 
     // MARK: One server

@@ -12,32 +12,26 @@ import SystemCalls
 /// the ids of other sessions, so few servers allow it. The other servers are asked over HTTP: their
 /// answers contain the date, in seconds.
 enum ServerClock {
-    static func ask(_ server: ServerFacts, adminPort: Int?) async -> ClockFact? {
+    static func ask(_ server: ProbeAddress, adminPort: Int?) async -> ClockFact? {
         if let fact = await askForSession(server) { return fact }
         guard let adminPort else { return nil }
-        let question = FourLetterClient.Question(
-            word: "GET /commands/ruok HTTP/1.0\r\n\r\n", host: server.host, port: adminPort)
+        let place = ProbeAddress(host: server.host, port: adminPort)
         let asked = WallClock.seconds()
-        let answer = FourLetterClient.ask([question])[0]
-        guard let answer, let date = date(in: answer) else { return nil }
+        let response = try? Probe.get(["/commands/ruok"], [place])[0][0].get()
+        guard let date = response?.headers.first(name: "Date").flatMap(date) else { return nil }
         var fact = ClockFact(date + 0.5, from: asked, to: WallClock.seconds())
         fact.doubt += 0.5
         return fact
     }
 
-    /// Returns the time in the head of an HTTP answer, such as `Date: Sun, 06 Nov 1994 08:49:37
-    /// GMT`.
-    static func date(in answer: String) -> Double? {
-        let lines = answer.split { $0.isNewline }
-        guard let line = lines.first(where: { $0.lowercased().hasPrefix("date:") }) else {
-            return nil
-        }
-        let words = line.split { " :,".contains($0) }
+    /// Returns the time in a `Date` header, such as `Sun, 06 Nov 1994 08:49:37 GMT`.
+    static func date(in header: String) -> Double? {
+        let words = header.split { " :,".contains($0) }
         let months = "JanFebMarAprMayJunJulAugSepOctNovDec"
-        guard words.count == 9, words[8] == "GMT", words[3].count == 3,
-            let month = months.firstRange(of: words[3]), let day = Int(words[2]),
-            let year = Int(words[4]), let hour = Int(words[5]), let minute = Int(words[6]),
-            let second = Int(words[7]), (1970...9999).contains(year), (1...31).contains(day),
+        guard words.count == 8, words[7] == "GMT", words[2].count == 3,
+            let month = months.firstRange(of: words[2]), let day = Int(words[1]),
+            let year = Int(words[3]), let hour = Int(words[4]), let minute = Int(words[5]),
+            let second = Int(words[6]), (1970...9999).contains(year), (1...31).contains(day),
             (0...23).contains(hour), (0...59).contains(minute), (0...60).contains(second)
         else { return nil }
         // Years begin in March here, so that a leap day is the last day of a year.
@@ -48,9 +42,9 @@ enum ServerClock {
         return Double(((days - 719_469) * 24 + hour) * 60 + minute) * 60 + Double(second)
     }
 
-    private static func askForSession(_ server: ServerFacts) async -> ClockFact? {
+    private static func askForSession(_ server: ProbeAddress) async -> ClockFact? {
         let place = ServerAddress(host: server.host, port: server.port)
-        guard let client = try? ClientSecurity.ofEnvironment.client(ConnectString(servers: [place]))
+        guard let client = try? server.security.client(ConnectString(servers: [place]))
         else { return nil }
         let asked = WallClock.seconds()
         var fact: ClockFact?
@@ -59,10 +53,8 @@ enum ServerClock {
             let answered = WallClock.seconds()
             // After this answer the client knows the session, and the server lists it.
             _ = try await client.exists("/")
-            let question = FourLetterClient.Question(
-                word: "cons", host: server.host, port: server.port)
             let session = client.current.session
-            fact = FourLetterClient.ask([question])[0]
+            fact = ProbeAddress.ask("cons", [server])[0]
                 .flatMap { opened(session, in: $0) }
                 .map { ClockFact($0, from: asked, to: answered) }
         } catch {

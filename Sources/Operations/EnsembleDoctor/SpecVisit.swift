@@ -38,7 +38,7 @@ package struct SpecVisit {
             observeRunning(&facts)
             for index in facts.servers.indices where facts.servers[index].mode != nil {
                 facts.servers[index].clock = await ServerClock.ask(
-                    facts.servers[index], adminPort: folders[index].server.ports.admin)
+                    folders[index].clientPlace, adminPort: folders[index].server.ports.admin)
             }
         } else {
             facts.isPlanned = true
@@ -125,7 +125,7 @@ package struct SpecVisit {
         // In containers and on other hosts, names, ports and disks differ from those of this
         // machine.
         guard spec.runtime == .process else { return facts }
-        facts.addresses = FourLetterClient.names(of: folder.server.host)
+        facts.addresses = Probe.names(of: folder.server.host)
         facts.data = MachineProbe.inspect(folder.dataDirectory, isToBeMade: true)
         facts.logs =
             folder.server.dataLogDir.map { MachineProbe.inspect($0, isToBeMade: true) }
@@ -188,16 +188,12 @@ package struct SpecVisit {
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.treeGroups = status.treeGroups()
         let lags = status.lags { EnsembleStatus.external(spec) }
-        let texts = FourLetterClient.ask(
-            folders.map {
-                FourLetterClient.Question(
-                    word: "conf", host: $0.clientHost, port: $0.server.ports.client)
-            })
+        let texts = ProbeAddress.ask("conf", folders.map(\.clientPlace))
         facts.servers = zip(folders, texts).map { folder, text in
             var server = ServerFacts(id: folder.server.id, directory: folder.path)
             server.host = folder.server.host
             server.port = folder.server.ports.client
-            server.addresses = FourLetterClient.names(of: folder.server.host)
+            server.addresses = Probe.names(of: folder.server.host)
             server.hasConfiguration = text != nil
             server.settings = settings(text)
             server.data = DirectoryFacts(server.settings.dataDirectory)

@@ -22,6 +22,8 @@ package struct ClientSecurity: Sendable {
     package var login: ZooKeeperClient.Login?
     /// A `user:password` of the scheme `digest` for each session.
     package var password: String?
+    /// Returns the host names of servers that are dialed by IP address, for their certificates.
+    package var serverNames: @Sendable () -> [String: String] = { [:] }
 
     package init(tls: (@Sendable () throws -> TLSConfiguration?)? = nil) { self.tls = tls }
 
@@ -83,7 +85,9 @@ package struct ClientSecurity: Sendable {
         options.login = options.login ?? login
         if options.login == nil, options.tls == nil { options.password = password }
         guard options.tls == nil, let tls else { return }
-        options.tls = ZooKeeperClient.TLS(source: { try tls().map { ZooKeeperClient.TLS($0) } })
+        options.tls = ZooKeeperClient.TLS(source: { [serverNames] in
+            try tls().map { ZooKeeperClient.TLS($0, serverNames: serverNames()) }
+        })
     }
 
     /// Creates a client that starts to connect at once; the `timeout` is in milliseconds.

@@ -31,8 +31,17 @@ package struct ProbeAddress: Sendable {
         ask("srvr", places).map { ServerSummary($0) }
     }
 
-    package static func ask(_ word: String, _ places: [ProbeAddress]) -> [String?] {
-        FourLetterClient.ask(
-            places.map { FourLetterClient.Question(word, at: $0) })
+    /// Returns the answers of all servers; empty for one that only closes the connection.
+    package static func ask(
+        _ word: String, _ places: [ProbeAddress], milliseconds: Int = 1000
+    ) -> [String?] {
+        Probe.ask([word], places, milliseconds: milliseconds).map {
+            $0[0].failure == .closed ? "" : try? $0[0].get()
+        }
+    }
+
+    /// Returns the same address with other TLS settings.
+    package func with(_ security: ClientSecurity) -> ProbeAddress {
+        ProbeAddress(host: host, port: port, security: security)
     }
 }

@@ -15,42 +15,24 @@ package struct ServerHealth: Equatable, Sendable {
     ///
     /// A quorum is not required. Otherwise, a probe would restart all servers whenever the quorum
     /// is lost.
-    package static func alive(
-        _ host: String, _ port: Int, milliseconds: Int, security: ClientSecurity = .ofEnvironment
-    ) -> ServerHealth {
-        let answer = FourLetterClient.ask(
-            [
-                FourLetterClient.Question(
-                    "ruok", at: ProbeAddress(host: host, port: port, security: security))
-            ],
-            milliseconds: milliseconds)
-        return alive(answer[0], at: "\(host):\(port)")
+    package static func alive(_ place: ProbeAddress, milliseconds: Int) -> ServerHealth {
+        let answer = Probe.ask(["ruok"], [place], milliseconds: milliseconds)[0][0]
+        return refusal("not alive", answer, at: place) ?? alive(try? answer.get(), at: place.text)
     }
 
     /// Returns whether the server is ready, which means that it is up to date in a quorum.
-    package static func ready(
-        _ host: String, _ port: Int, milliseconds: Int, security: ClientSecurity = .ofEnvironment
-    ) -> ServerHealth {
-        let answers = FourLetterClient.ask(
-            ["srvr", "mntr"].map {
-                FourLetterClient.Question(
-                    $0, at: ProbeAddress(host: host, port: port, security: security))
-            }, milliseconds: milliseconds)
-        return ready(summary: answers[0], figures: answers[1], at: "\(host):\(port)")
+    package static func ready(_ place: ProbeAddress, milliseconds: Int) -> ServerHealth {
+        let answers = Probe.ask(["srvr", "mntr"], [place], milliseconds: milliseconds)[0]
+        return refusal("not ready", answers[0], at: place)
+            ?? ready(
+                summary: try? answers[0].get(), figures: try? answers[1].get(), at: place.text)
     }
 
-    /// Returns leader, follower, observer, standalone or read-only; nil if the server serves no
-    /// clients.
-    package static func mode(
-        _ host: String, _ port: Int, milliseconds: Int, security: ClientSecurity = .ofEnvironment
-    ) -> String? {
-        let answer = FourLetterClient.ask(
-            [
-                FourLetterClient.Question(
-                    "srvr", at: ProbeAddress(host: host, port: port, security: security))
-            ],
-            milliseconds: milliseconds)
-        return ServerSummary(answer[0]).mode
+    private static func refusal(
+        _ verdict: String, _ answer: Result<String, ProbeFailure>, at place: ProbeAddress
+    ) -> ServerHealth? {
+        guard let failure = answer.failure, failure.kind == .refused else { return nil }
+        return ServerHealth(false, "\(verdict): TLS with \(place.text) fails: \(failure)")
     }
 
     /// Any answer proves that the server's event loop runs, even the refusal of `ruok`.

@@ -18,7 +18,7 @@ package enum ServerProduct: Equatable, Sendable {
 
 /// The answer of a server to `srvr`, which is always allowed.
 package struct ServerSummary {
-    private var values: [Substring: Substring] = [:]
+    var values: [Substring: Substring] = [:]
 
     /// Reads an answer; without one, every value is nil.
     package init(_ answer: String?) {
@@ -50,7 +50,7 @@ package struct ServerSummary {
 
 /// The answer of a server to `mntr`, if that word is allowed.
 package struct ServerFigures {
-    private var values: [Substring: Substring] = [:]
+    var values: [Substring: Substring] = [:]
 
     /// Reads an answer; if the word is not allowed, every value is nil.
     package init(_ answer: String?) {

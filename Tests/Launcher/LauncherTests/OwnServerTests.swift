@@ -60,7 +60,7 @@ private let place = ProbeAddress(host: "localhost", port: 2181)
 @Test func `the AdminServer gives the same facts as the client port`() {
     let fields = AdminFields(
         """
-        HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n{
+        {
           "version" : "3.9.5-x, built on y",
           "server_stats" : { "server_state" : "leader", "sizes" : [ 1, 2 ], "avg_latency" : 0.5 },
           "membership" : "server.1=a:1:2\\nversion=1",

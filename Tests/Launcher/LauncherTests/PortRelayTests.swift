@@ -9,11 +9,10 @@ struct PortRelayTests {
     @Test func `every connection gets a program of its own`() throws {
         let relay = try PortRelay(through: ["head", "-c", "5"], at: 17_000)
         defer { relay.close() }
-        let questions = ["first", "other"].map {
-            FourLetterClient.Question(word: $0, host: "127.0.0.1", port: relay.port)
-        }
+        let place = ProbeAddress(host: "127.0.0.1", port: relay.port)
         #expect(!relay.isInUse)
-        #expect(FourLetterClient.ask(questions, milliseconds: 30_000) == ["first", "other"])
+        let answers = Probe.ask(["first", "other"], [place], milliseconds: 30_000)
+        #expect(answers == [[.success("first"), .success("other")]])
         // The connections may have ended since.
         #expect(relay.isInUse)
         #expect(relay.problem == nil)

@@ -86,11 +86,3 @@ func `without a plain port in zoo.cfg, the health check uses another way`(
     let file = "dataDir=/d\nsecureClientPort=2281\n" + lines
     #expect(try plan(files: ["/conf/zoo.cfg": file]).health == way)
 }
-
-@Test func `the status of an HTTP response gives the health`() {
-    let good = ContainerHealth.health("HTTP/1.0 200 OK\r\nA: b\r\n\r\nready: leader\n", at: "x")
-    #expect(good == ServerHealth(true, "ready: leader"))
-    let bad = ContainerHealth.health("HTTP/1.0 503 No\r\n\r\nnot ready: no quorum", at: "x")
-    #expect(bad == ServerHealth(false, "not ready: no quorum"))
-    #expect(ContainerHealth.health(nil, at: "x:1") == ServerHealth(false, "nothing at x:1 answers"))
-}

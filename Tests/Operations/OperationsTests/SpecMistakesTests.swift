@@ -69,8 +69,7 @@ func `the first message names the cause and the correction`(text: String, messag
 }
 
 @Test func `the date of an HTTP response is read to the second`() {
-    let head = "HTTP/1.1 200 OK\r\nDate: Sun, 06 Nov 1994 08:49:37 GMT\r\n\r\n"
-    #expect(ServerClock.date(in: head) == 784_111_777)
-    #expect(ServerClock.date(in: "HTTP/1.1 200 OK\r\nDate: today\r\n\r\n") == nil)
-    #expect(ServerClock.date(in: "HTTP/1.1 200 OK\r\n\r\n") == nil)
+    #expect(ServerClock.date(in: "Sun, 06 Nov 1994 08:49:37 GMT") == 784_111_777)
+    #expect(ServerClock.date(in: "today") == nil)
+    #expect(ServerClock.date(in: "") == nil)
 }

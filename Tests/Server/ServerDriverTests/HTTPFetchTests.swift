@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
-@testable import ServerDriver
+@testable import ServerProbes
 
 /// A server that answers every request with the same bytes, whatever they are.
 private final class ScriptedHTTP: Sendable {
@@ -55,8 +55,8 @@ private final class ScriptedHTTP: Sendable {
 
     /// Sends a request, and returns the status with the body, or the error.
     func fetch(_ adjust: (inout HTTPFetch) -> Void = { _ in }) -> String {
-        var fetch = HTTPFetch(host: "127.0.0.1", port: port, path: "/a?b=c")
-        fetch.timeout = .seconds(20)
+        var fetch = HTTPFetch(Dial(host: "127.0.0.1", port: port), path: "/a?b=c")
+        fetch.dial.timeout = .seconds(20)
         adjust(&fetch)
         do {
             let answer = try fetch.send(on: loop).wait()
@@ -88,17 +88,17 @@ struct HTTPFetchTests {
         arguments: [
             ("HTTP/1.1 200 OK\r\n\r\nuntil the end", "200 until the end"),
             ("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n", "200 ab"),
-            ("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf", "\(HTTPFetchError.closed)"),
-            ("HTTP/1.1 200 OK\r\nContent-", "\(HTTPFetchError.closed)"),
-            ("", "\(HTTPFetchError.closed)"),
+            ("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf", "\(ProbeFailure.closed)"),
+            ("HTTP/1.1 200 OK\r\nContent-", "\(ProbeFailure.closed)"),
+            ("", "\(ProbeFailure.closed)"),
             ("SSH-2.0-OpenSSH\r\n", "its answer is not HTTP"),
             (
                 "HTTP/1.1 200 OK\r\nContent-Length: 5000\r\n\r\n"
-                    + String(repeating: "x", count: 5000), "\(HTTPFetchError.tooLarge)"
+                    + String(repeating: "x", count: 5000), "\(ProbeFailure.tooLarge)"
             ),
             (
                 "HTTP/1.1 200 OK\r\n" + String(repeating: "A: b\r\n", count: 1000),
-                "\(HTTPFetchError.tooLarge)"
+                "\(ProbeFailure.tooLarge)"
             ),
             (
                 "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\na"
@@ -114,7 +114,7 @@ struct HTTPFetchTests {
     @Test func `a silent server costs no more than the limit`() throws {
         let server = try ScriptedHTTP(nil)
         defer { server.stop() }
-        #expect(server.fetch { $0.timeout = .milliseconds(50) } == "\(HTTPFetchError.late)")
+        #expect(server.fetch { $0.dial.timeout = .milliseconds(50) } == "\(ProbeFailure.late)")
     }
 
     @Test func `a closed port, and a path that would add a header`() throws {

@@ -18,6 +18,8 @@ final class SecureDialing: Sendable {
         var context: NIOSSLContext
         /// The check of certificates; nil if that of the TLS library counts.
         var trust: ServerTrust?
+        /// The host names of servers that are dialed by IP address.
+        var serverNames: [String: String] = [:]
     }
 
     /// The reason why the certificate of one connection was refused.
@@ -51,7 +53,7 @@ final class SecureDialing: Sendable {
         // The library compares an address with the addresses in the certificate by itself. TLS
         // cannot request an address as a server name.
         let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
-        let name = isAddress ? nil : host
+        let name = isAddress ? contents.serverNames[host] : host
         guard let trust = contents.trust else {
             return try NIOSSLClientHandler(context: contents.context, serverHostname: name)
         }

@@ -34,6 +34,8 @@ extension ZooKeeperClient {
         private let configuration: TLSConfiguration?
         /// The check of servers' certificates that belongs to these other settings.
         private let trust: ServerTrust?
+        /// The host names of servers that are dialed by IP address, for their certificates.
+        private var serverNames: [String: String] = [:]
         /// Returns the settings for the next connection, in place of all others; nil is no TLS.
         private var source: (@Sendable () throws -> TLS?)?
 
@@ -55,7 +57,11 @@ extension ZooKeeperClient {
         /// Creates settings from a configuration of the TLS library.
         ///
         /// `trust` checks servers' certificates in place of the library.
-        package init(_ configuration: TLSConfiguration, trust: ServerTrust? = nil) {
+        package init(
+            _ configuration: TLSConfiguration, trust: ServerTrust? = nil,
+            serverNames: [String: String] = [:]
+        ) {
+            self.serverNames = serverNames
             self.trusted = nil
             self.verifiesHost = configuration.certificateVerification == .fullVerification
             self.configuration = configuration
@@ -99,7 +105,8 @@ extension ZooKeeperClient {
             }
             do {
                 return SecureDialing.Contents(
-                    context: try NIOSSLContext(configuration: settings), trust: trust)
+                    context: try NIOSSLContext(configuration: settings), trust: trust,
+                    serverNames: serverNames)
             } catch {
                 throw ZooKeeperError(
                     .badArguments,

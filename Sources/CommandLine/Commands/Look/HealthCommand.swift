@@ -103,12 +103,9 @@ struct HealthCommand: ParsableCommand {
     private func health(
         of place: (host: String, port: Int), _ security: ClientSecurity = .ofEnvironment
     ) -> ServerHealth {
-        switch question {
-        case .live:
-            ServerHealth.alive(place.host, place.port, milliseconds: timeout, security: security)
-        case .ready:
-            ServerHealth.ready(place.host, place.port, milliseconds: timeout, security: security)
-        }
+        let place = ProbeAddress(host: place.host, port: place.port, security: security)
+        return question == .live
+            ? .alive(place, milliseconds: timeout) : .ready(place, milliseconds: timeout)
     }
 
     private var place: (host: String, port: Int)? {

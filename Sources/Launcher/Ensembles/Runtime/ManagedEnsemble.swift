@@ -290,10 +290,7 @@ package struct ManagedEnsemble {
         let end = MonotonicClock.seconds() + 5
         while MonotonicClock.seconds() < end {
             ProcessEnding.reap()
-            let answers = FourLetterClient.ask(
-                new.map {
-                    FourLetterClient.Question("srvr", at: $0.clientPlace)
-                }, milliseconds: 100)
+            let answers = ProbeAddress.ask("srvr", new.map(\.clientPlace), milliseconds: 100)
             let isSettled = zip(new, answers).allSatisfy { server, answer in
                 answer != nil || ServerProcess(server).pid == nil
             }

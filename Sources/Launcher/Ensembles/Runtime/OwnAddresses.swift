@@ -97,7 +97,7 @@ extension AskedServer {
         guard let files, !files.host.isRemote else { return false }
         let own = files.spec.clientAddress(of: files.server)
         guard let own, !HostName.isWildcard(own) else { return true }
-        let names = FourLetterClient.names(of: own) ?? []
-        return FourLetterClient.names(of: address.host)?.contains { names.contains($0) } ?? false
+        let names = Probe.names(of: own) ?? []
+        return Probe.names(of: address.host)?.contains { names.contains($0) } ?? false
     }
 }

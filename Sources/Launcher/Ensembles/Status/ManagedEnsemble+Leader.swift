@@ -29,8 +29,7 @@ extension ManagedEnsemble {
         let asked = ServerFolder.all(of: spec, in: folder.path).filter {
             ids.contains($0.server.id)
         }
-        let answers = FourLetterClient.ask(
-            asked.map { .init("srvr", at: $0.clientPlace) }, milliseconds: 500)
+        let answers = ProbeAddress.ask("srvr", asked.map(\.clientPlace), milliseconds: 500)
         return zip(asked, answers).filter { ![nil, "read-only"].contains(ServerSummary($1).mode) }
             .map(\.0.server.id)
     }

@@ -90,34 +90,29 @@ package struct ServerAnswer {
         let summaries = ProbeAddress.ask("srvr", asked.map { servers[$0].place })
         let answered = zip(asked, summaries).filter { !($1 ?? "").isEmpty }
         let places = answered.map { servers[$0.0].place }
-        let more = FourLetterClient.ask(
-            places.flatMap { place in
-                ["mntr", "conf"].map {
-                    FourLetterClient.Question($0, at: place)
-                }
-            })
+        let more = Probe.ask(["mntr", "conf"], places)
         for (place, (index, summary)) in answered.enumerated() {
-            let configuration = more[2 * place + 1]
+            let configuration = try? more[place][1].get()
             guard servers[index].isOwn(configuration) else { continue }
             answers[index].hasAnswered = true
             answers[index].summary = ServerSummary(summary)
-            answers[index].figures = ServerFigures(more[2 * place])
+            answers[index].figures = ServerFigures(try? more[place][0].get())
             answers[index].configuration = configuration ?? ""
         }
         let silent = asked.filter { !answers[$0].hasAnswered && servers[$0].adminPlace != nil }
         let adminPlaces = silent.compactMap { servers[$0].adminPlace }
-        for (index, answer) in zip(silent, AdminAnswer.ask(adminPlaces)) {
+        for (index, answer) in zip(silent, AdminState.ask(adminPlaces)) {
             answers[index].read(answer, of: servers[index])
         }
         return answers
     }
 
     /// Takes the answer of the AdminServer, because the client port rejects the launcher.
-    private mutating func read(_ answer: AdminAnswer, of server: AskedServer) {
-        guard let text = answer.summary, server.isOwn(answer.configuration) else { return }
+    private mutating func read(_ answer: AdminState, of server: AskedServer) {
+        guard let told = answer.summary, server.isOwn(answer.configuration) else { return }
         hasAnswered = true
-        summary = ServerSummary(text)
-        figures = ServerFigures(answer.learners)
+        summary = told
+        figures = answer.figures
         configuration = answer.configuration
         if !configuration.contains("version=") { configuration += server.files?.membersText ?? "" }
     }

@@ -124,7 +124,7 @@ struct UsageProbe {
         }
         let places = left.compactMap { servers[asked[$0]].place }
         for (place, answer) in zip(
-            left, AdminAnswer.ask(command, places, authentication: authentication))
+            left, Probe.command(command, places, authentication: authentication))
         {
             answers[place] = answer
         }

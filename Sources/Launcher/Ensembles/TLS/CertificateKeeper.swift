@@ -58,7 +58,7 @@ package struct CertificateKeeper {
                 ServerProcess(servers[place]).pid != nil || servers[place].host.problem != nil
             return holders[place].state == .current && mayRun && servers[place].startedStage != .off
         }
-        let shown = try WordFetch.certificates(
+        let shown = try Probe.certificates(
             at: asked.map { servers[$0].clientPlace },
             as: record.current.launcher.clientConfiguration(trusting: record.trusted))
         for (place, certificate) in zip(asked, shown) where certificate != holders[place].stored {

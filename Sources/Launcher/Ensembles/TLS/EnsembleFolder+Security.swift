@@ -12,7 +12,7 @@ extension EnsembleFolder {
     /// Each connection follows the record. Servers are at most one stage away from it, so all of them
     /// accept that connection, and a session lasts through all rounds of a change.
     package var security: ClientSecurity {
-        ClientSecurity {
+        var security = ClientSecurity {
             guard let spec = try load(), spec.tlsStage >= .preferred else { return nil }
             if spec.hasOwnCA {
                 guard let record = try loadAuthority() else { throw lostAuthority }
@@ -28,6 +28,8 @@ extension EnsembleFolder {
             }
             throw failure
         }
+        security.serverNames = { (try? load())?.hostsByClientAddress ?? [:] }
+        return security
     }
 
     /// The same for commands that read and write znodes; where a login is required, as the operator.
@@ -38,6 +40,21 @@ extension EnsembleFolder {
             security.password = operatorCredential?.authentication
         }
         return security
+    }
+}
+
+extension EnsembleSpec {
+    /// The host name of each server that listens at one IP address; its certificate needs only the name.
+    fileprivate var hostsByClientAddress: [String: String] {
+        func isAddress(_ host: String) -> Bool {
+            host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
+        }
+        var hosts: [String: String] = [:]
+        for server in servers where !isAddress(server.host) {
+            guard let address = clientAddress(of: server), isAddress(address) else { continue }
+            hosts[address] = server.host
+        }
+        return hosts
     }
 }
 

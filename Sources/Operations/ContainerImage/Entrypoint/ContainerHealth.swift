@@ -41,21 +41,17 @@ package enum ContainerHealth: Equatable, Sendable {
     /// Asks whether the server makes progress.
     package func alive(_ access: ContainerAccess, milliseconds: Int) -> ServerHealth {
         switch self {
-        case .words(let host, let port):
-            return ServerHealth.alive(host, port, milliseconds: milliseconds, security: .plain)
-        case .http(let host, let port):
-            return ContainerHealth.ask("livez", host, port, milliseconds)
-        case .tls(let host, let port):
+        case .words: return ServerHealth.alive(place, milliseconds: milliseconds)
+        case .http: return ask("/livez", milliseconds)
+        case .tls:
             let health = ServerHealth.alive(
-                host, port, milliseconds: milliseconds / 2, security: access.inside(withTLS: true))
+                place.with(access.inside(withTLS: true)), milliseconds: milliseconds / 2)
             if health.isGood { return health }
             // A refused certificate is no reason for a restart. This is not TLS: the server rejects it
             // and closes as soon as it has the five bytes of a TLS header.
-            let answer = FourLetterClient.ask(
-                [.init("ruok\n\n\n\n", at: ProbeAddress(host: host, port: port, security: .plain))],
-                milliseconds: milliseconds)
+            let answer = ProbeAddress.ask("ruok\n\n\n\n", [place], milliseconds: milliseconds)
             return answer[0] == nil
-                ? ServerHealth(false, "not alive: nothing at \(host):\(port) answers")
+                ? ServerHealth(false, "not alive: nothing at \(place.text) answers")
                 : ServerHealth(true, "alive: the port for TLS answers")
         }
     }
@@ -63,13 +59,11 @@ package enum ContainerHealth: Equatable, Sendable {
     /// Asks whether the server is up to date and part of a quorum.
     package func ready(_ access: ContainerAccess, milliseconds: Int) -> ServerHealth {
         switch self {
-        case .words(let host, let port):
-            return ServerHealth.ready(host, port, milliseconds: milliseconds, security: .plain)
-        case .http(let host, let port):
-            return ContainerHealth.ask("readyz", host, port, milliseconds)
-        case .tls(let host, let port):
+        case .words: return ServerHealth.ready(place, milliseconds: milliseconds)
+        case .http: return ask("/readyz", milliseconds)
+        case .tls:
             let health = ServerHealth.ready(
-                host, port, milliseconds: milliseconds, security: access.inside(withTLS: true))
+                place.with(access.inside(withTLS: true)), milliseconds: milliseconds)
             return health.isGood
                 ? health : ServerHealth(false, health.reason + ContainerAccess.advice)
         }
@@ -78,8 +72,9 @@ package enum ContainerHealth: Equatable, Sendable {
     /// Returns leader, follower, observer, standalone or read-only; nil if the server serves no
     /// clients.
     package func mode(_ access: ContainerAccess, milliseconds: Int) -> String? {
-        if case .words(let host, let port) = self {
-            return ServerHealth.mode(host, port, milliseconds: milliseconds, security: .plain)
+        if case .words = self {
+            return ServerSummary(ProbeAddress.ask("srvr", [place], milliseconds: milliseconds)[0])
+                .mode
         }
         let health = ready(access, milliseconds: milliseconds)
         let mark = "ready: "
@@ -87,24 +82,18 @@ package enum ContainerHealth: Equatable, Sendable {
         return String(health.reason.dropFirst(mark.count))
     }
 
-    private static func ask(
-        _ page: String, _ host: String, _ port: Int, _ milliseconds: Int
-    ) -> ServerHealth {
-        let request = "GET /\(page) HTTP/1.0\r\nHost: localhost\r\n\r\n"
-        let answer = FourLetterClient.ask(
-            [.init(request, at: ProbeAddress(host: host, port: port, security: .plain))],
-            milliseconds: milliseconds)
-        return health(answer[0], at: "\(host):\(port)")
+    private var place: ProbeAddress {
+        switch self {
+        case .words(let host, let port), .http(let host, let port), .tls(let host, let port):
+            ProbeAddress(host: host, port: port, security: .plain)
+        }
     }
 
-    /// Reads an HTTP response: the status is the answer, and the body is the reason.
-    static func health(_ response: String?, at place: String) -> ServerHealth {
-        // Split by scalars, because CR LF is a single Character.
-        let lines = (response ?? "").unicodeScalars.split { $0 == "\n" || $0 == "\r" }
-            .map { String(Substring($0)) }
-        guard let status = lines.first, status.hasPrefix("HTTP/"), let reason = lines.last else {
-            return ServerHealth(false, "nothing at \(place) answers")
-        }
-        return ServerHealth(status.split(separator: " ").dropFirst().first == "200", reason)
+    /// Asks with HTTP: the status is the answer, and the body is the reason.
+    private func ask(_ path: String, _ milliseconds: Int) -> ServerHealth {
+        guard let response = try? Probe.get([path], [place], milliseconds: milliseconds)[0][0].get()
+        else { return ServerHealth(false, "nothing at \(place.text) answers") }
+        let reason = response.text.split(whereSeparator: \.isNewline).last ?? ""
+        return ServerHealth(response.status == 200, String(reason))
     }
 }

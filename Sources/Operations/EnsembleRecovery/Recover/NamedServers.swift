@@ -125,9 +125,7 @@ struct NamedServers {
         let clientPorts = ports + members.flatMap { self.clientPorts(of: $0, among: members) }
         var unanswered = clientPorts
         for security in securities {
-            let places = unanswered.map {
-                ProbeAddress(host: $0.place.host, port: $0.place.port, security: security)
-            }
+            let places = unanswered.map { $0.place.with(security) }
             for (port, answer) in zip(unanswered, ProbeAddress.ask("srvr", places)) {
                 let mode = ServerSummary(answer).mode
                 if let mode, mode != "read-only", mode != "standalone" {

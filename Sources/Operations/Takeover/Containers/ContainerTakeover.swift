@@ -24,7 +24,7 @@ struct ContainerTakeover {
     /// Returns the container at a client address; nil if there is none.
     static func find(_ place: ProbeAddress) throws(LauncherError) -> ContainerTakeover? {
         guard let engine = EngineConnection() else { return nil }
-        let addresses = FourLetterClient.names(of: place.host) ?? []
+        let addresses = Probe.names(of: place.host) ?? []
         let running = try engine.ask("GET", "/containers/json").elements
         if let found = listener(in: running, place.port, addresses) {
             return ContainerTakeover(named: found, engine)

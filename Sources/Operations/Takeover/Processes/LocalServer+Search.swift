@@ -11,7 +11,7 @@ extension LocalServer {
     /// Returns the server that listens for clients at this port; nil if none is found, or if `host`
     /// is another machine.
     static func find(atClientPort port: Int, of host: String) -> LocalServer? {
-        let isHere = FourLetterClient.names(of: host)?.contains {
+        let isHere = Probe.names(of: host)?.contains {
             $0.hasPrefix("127.") || $0 == "::1"
         }
         return isHere ?? false ? find(atClientPort: port) : nil

@@ -53,8 +53,8 @@ struct SettingsReview {
     /// Asks AdminServers.
     private mutating func ask(_ others: [(id: Int, client: Int, place: ProbeAddress)]) {
         let places = others.map(\.place)
-        let figures = AdminAnswer.ask("configuration", places)
-        let properties = AdminAnswer.ask("system_properties", places)
+        let figures = Probe.command("configuration", places)
+        let properties = Probe.command("system_properties", places)
         for (index, other) in others.enumerated() {
             // Another server of that host can have the port.
             guard let known = figures[index], known["client_port"]?.integer == other.client,

@@ -2,6 +2,7 @@ import AviaryRecords
 import Configuration
 import NIOCore
 import ServerCore
+import ServerProbes
 
 /// A client port of a server.
 ///

@@ -128,11 +128,7 @@ struct MemberProbe: Sendable {
     }
 
     private func word(_ word: String, on loop: any EventLoop) -> EventLoopFuture<String> {
-        var fetch = WordFetch(word: word, host: place.host, port: place.port)
-        if let tls = settings.clientTLS {
-            fetch.secure = { try tls.dialing(place.host, $0, CertificateRefusal()) }
-        }
-        return fetch.send(on: loop)
+        Dial(host: place.host, port: place.port, tls: settings.clientTLS).ask(word, on: loop)
     }
 
     /// Asks a server of ours.
@@ -151,7 +147,7 @@ struct MemberProbe: Sendable {
             guard response.status == 200, mark == settings.mark,
                 value["address"]?.string == member.quorum.description,
                 let glance = ServerGlance(value), glance.id == member.id
-            else { throw HTTPFetchError("another program answers at its admin port") }
+            else { throw ProbeFailure(.foreign, "another program answers at its admin port") }
             return MemberAnswer(
                 glance: glance, partPort: port,
                 isPortProven: isProven || settings.tls?.settings.verifiesHost == true,
@@ -161,10 +157,6 @@ struct MemberProbe: Sendable {
 
     /// Returns the request to the AdminServer of a member.
     static func fetch(at host: String, _ port: Int, _ settings: PartSettings) -> HTTPFetch {
-        var fetch = HTTPFetch(host: host, port: port, path: MemberProbe.path)
-        fetch.isSecure = settings.tls != nil
-        fetch.tls = settings.tls
-        fetch.timeout = .seconds(1)
-        return fetch
+        HTTPFetch(Dial(host: host, port: port, tls: settings.tls), path: MemberProbe.path)
     }
 }

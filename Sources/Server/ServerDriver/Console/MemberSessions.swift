@@ -3,6 +3,7 @@ import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore
+import ServerProbes
 
 /// Asks other servers of ours which of some sessions are connected to them.
 ///

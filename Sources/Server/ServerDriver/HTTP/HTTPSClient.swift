@@ -2,6 +2,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import ServerProbes
 
 /// Sends requests with TLS to one host, whose certificate a given CA has signed.
 package struct HTTPSClient: Sendable {
@@ -26,13 +27,13 @@ package struct HTTPSClient: Sendable {
         _ method: String, _ path: String, headers: [(String, String)], body: String = "",
         seconds: Int, receive: (@Sendable ([UInt8]) -> Void)? = nil
     ) async throws -> (status: Int, body: String) {
-        var fetch = HTTPFetch(host: host, port: port, path: path)
-        (fetch.method, fetch.headers) = (HTTPMethod(rawValue: method), HTTPHeaders(headers))
-        (fetch.isSecure, fetch.trusted) = (true, context)
-        (fetch.body, fetch.timeout) = (ByteBuffer(string: body), .seconds(Int64(seconds)))
+        var dial = Dial(host: host, port: port, milliseconds: 1000 * seconds)
+        dial.useTLS(context)
+        var fetch = HTTPFetch(dial, method: method, path: path)
+        (fetch.headers, fetch.body) = (HTTPHeaders(headers), ByteBuffer(string: body))
         fetch.receive = receive
         if receive != nil { fetch.sizeMax = .max }
         let response = try await fetch.send(on: HTTPSClient.group.next()).get()
-        return (response.status, String(buffer: response.body))
+        return (response.status, response.text)
     }
 }

@@ -3,6 +3,7 @@ import Configuration
 import NIOCore
 import NIOHTTP1
 import ServerCore
+import ServerProbes
 
 /// Sends the spans of requests to a collector, many at a time.
 ///
@@ -76,13 +77,10 @@ final class SpanSender {
         httpLoop.flatSubmit { [collector, httpLoop] in
             // OpenTelemetry's settings name a collector both with this path and without it.
             let end = collector.path.hasSuffix("/v1/traces") ? "" : "/v1/traces"
-            var fetch = HTTPFetch(
-                host: collector.host, port: Int(collector.port), path: collector.path + end)
-            fetch.method = .POST
-            fetch.isSecure = collector.isSecure
-            fetch.timeout = .seconds(10)
-            fetch.headers = ["Content-Type": "application/json"]
-            fetch.body = ByteBuffer(string: batch.json.text)
+            var dial = Dial(host: collector.host, port: Int(collector.port), milliseconds: 10_000)
+            if collector.isSecure { dial.useTLS() }
+            let fetch = HTTPFetch(
+                dial, method: "POST", path: collector.path + end, json: batch.json.text)
             return fetch.send(on: httpLoop)
         }
         .hop(to: loop).whenComplete { this.value.sent(spanCount, $0) }

@@ -1,6 +1,7 @@
 import AviaryRecords
 import NIOCore
 import NIOPosix
+import ServerProbes
 
 /// Opens the ports for other servers, and retries until it succeeds.
 ///

@@ -1,0 +1,134 @@
+package import NIOCore
+package import NIOHTTP1
+
+/// Sends one HTTP request and collects its response.
+///
+/// Each request has a connection of its own, which closes after the response.
+package struct HTTPFetch: Sendable {
+    /// The answer to a request.
+    package struct Response: Sendable {
+        package var status = 0
+        package var headers = HTTPHeaders()
+        package var body = ByteBuffer()
+
+        package var text: String { String(buffer: body) }
+    }
+
+    package var dial: Dial
+    package var method = HTTPMethod.GET
+    /// The path with the query, already encoded.
+    package var path: String
+    package var headers = HTTPHeaders()
+    package var body = ByteBuffer()
+    /// The most bytes of the response, with its headers.
+    ///
+    /// A larger response is an error.
+    package var sizeMax = 4 << 20
+    /// Gets the body of a successful response as it arrives; then the response has none.
+    package var receive: (@Sendable ([UInt8]) -> Void)?
+
+    package init(_ dial: Dial, method: String = "GET", path: String, json: String? = nil) {
+        (self.dial, self.method, self.path) = (dial, HTTPMethod(rawValue: method), path)
+        guard let json else { return }
+        (headers, body) = (["Content-Type": "application/json"], ByteBuffer(string: json))
+    }
+
+    /// Sends the request.
+    ///
+    /// Every failure is a `ProbeFailure`. A response with a status such as 404 is none.
+    package func send(on loop: any EventLoop) -> EventLoopFuture<Response> {
+        // The request line must stay one line of three words.
+        guard !path.isEmpty, path.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
+            let text = "the path of the URL has characters that are not encoded"
+            return loop.makeFailedFuture(ProbeFailure(.unreachable, text))
+        }
+        return dial.connect(on: loop) { channel, response in
+            let pipeline = channel.pipeline.syncOperations
+            try pipeline.addHandler(ResponseBound(sizeMax: sizeMax))
+            try pipeline.addHTTPClientHandlers()
+            try pipeline.addHandler(ResponseCollector(head, body, response, receive))
+        }
+    }
+
+    private var head: HTTPRequestHead {
+        var headers = headers
+        if !headers.contains(name: "Host") {
+            let name = dial.host.contains(":") ? "[\(dial.host)]" : dial.host
+            let isUsual = dial.port == (dial.secure == nil ? 80 : 443)
+            headers.add(name: "Host", value: isUsual ? name : "\(name):\(dial.port)")
+        }
+        if body.readableBytes > 0 || method == .POST || method == .PUT {
+            headers.replaceOrAdd(name: "Content-Length", value: "\(body.readableBytes)")
+        }
+        headers.replaceOrAdd(name: "Connection", value: "close")
+        return HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
+    }
+}
+
+/// Ends a connection that sends more bytes than a response may have.
+///
+/// It comes before the parser, so that endless headers count too.
+private final class ResponseBound: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+    typealias InboundOut = ByteBuffer
+
+    private var sizeLeft: Int
+
+    init(sizeMax: Int) { self.sizeLeft = sizeMax }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard sizeLeft >= 0 else { return }
+        sizeLeft -= unwrapInboundIn(data).readableBytes
+        if sizeLeft >= 0 {
+            context.fireChannelRead(data)
+        } else {
+            context.fireErrorCaught(ProbeFailure.tooLarge)
+        }
+    }
+}
+
+/// Sends a request and collects its response.
+private final class ResponseCollector: ChannelInboundHandler {
+    typealias InboundIn = HTTPClientResponsePart
+    typealias OutboundOut = HTTPClientRequestPart
+
+    private let request: (head: HTTPRequestHead, body: ByteBuffer)
+    private let response: EventLoopPromise<HTTPFetch.Response>
+    private let receive: (@Sendable ([UInt8]) -> Void)?
+    private var collected = HTTPFetch.Response()
+
+    init(
+        _ head: HTTPRequestHead, _ body: ByteBuffer,
+        _ response: EventLoopPromise<HTTPFetch.Response>,
+        _ receive: (@Sendable ([UInt8]) -> Void)?
+    ) {
+        self.receive = receive
+        self.request = (head, body)
+        self.response = response
+    }
+
+    /// The connection is open when this handler is added.
+    func handlerAdded(context: ChannelHandlerContext) {
+        context.write(wrapOutboundOut(.head(request.head)), promise: nil)
+        if request.body.readableBytes > 0 {
+            context.write(wrapOutboundOut(.body(.byteBuffer(request.body))), promise: nil)
+        }
+        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        switch unwrapInboundIn(data) {
+        case .head(let head):
+            collected.status = Int(head.status.code)
+            collected.headers = head.headers
+        case .body(let part) where receive != nil && collected.status == 200:
+            receive?(Array(part.readableBytesView))
+        case .body(var part): collected.body.writeBuffer(&part)
+        case .end: response.succeed(collected)
+        }
+    }
+
+    func channelInactive(context: ChannelHandlerContext) { response.fail(ProbeFailure.closed) }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { response.fail(error) }
+}
