@@ -14,6 +14,8 @@ protocol ChangeAdvice {
     var loginAdvice: Message { get }
     /// What is kept of a change that has failed; empty if nothing is kept.
     var leftover: Message { get }
+    /// Why the launcher cannot tell whether there is a leader; nil if it can.
+    var whyUnknown: Message? { get }
 
     /// Returns the error for a server that is not up to date, and was not rolled back.
     func missing(_ id: ServerID, _ limit: String) -> LauncherError
@@ -67,7 +69,7 @@ extension ChangeAdvice {
         if session == .loginRefused { return loginRefused("could not \(step.text) \(limit)") }
         let next: Message = "Type: \(advice(about: step))"
         if step == .awaitQuorum {
-            return LauncherError(.unreachable, "there is no leader \(limit). " ++ next)
+            return LauncherError(.unreachable, whyUnknown ?? ("there is no leader \(limit). " ++ next))
         }
         let reason = session == .missing ? ": the servers give aviary no session" : ""
         return LauncherError("could not \(step.text) \(limit)\(reason). " ++ next)

@@ -2,7 +2,7 @@
 
 import AviaryRecords
 package import EnsemblePlan
-import Messages
+package import Messages
 package import Reconciler
 import ServerHosts
 package import Specs
@@ -83,6 +83,9 @@ package final class ChangeApplier {
             }
         }
     }
+
+    /// Why the launcher cannot tell whether there is a leader; nil if it can.
+    package var whyUnknown: Message? { runtime.whyUnknown }
 
     /// Carries out the change.
     ///

@@ -220,6 +220,7 @@ extension ExternalRuntime: ChangeAdvice {
     var status: Message { "\(run: .status, specFile)" }
     var loginAdvice: Message { "the same again, after you restarted the servers without that key" }
     var leftover: Message { "" }
+    var whyUnknown: Message? { EnsembleStatus.external(desired).whyUnknown }
 
     func missing(_ id: ServerID, _ limit: String) -> LauncherError {
         let (place, remedy) = standing(of: id)

@@ -260,6 +260,7 @@ package final class LeaderMove {
             }
             guard thread.now - begun < limit else {
                 guard view.leader != nil else {
+                    if let reason = runtime.whyUnknown { throw LauncherError(.unreachable, reason) }
                     throw LauncherError(
                         .unreachable,
                         "\(spec.name) has no leader. Type: "

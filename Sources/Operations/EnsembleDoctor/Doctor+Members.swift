@@ -80,7 +80,13 @@ extension Doctor {
         let members = facts.committed ?? facts.wanted
         let margin = margin
         let isAnySupposedToRun = facts.servers.contains { $0.isRunning }
-        if isAnySupposedToRun || isDataOfMajorityLost, margin.mayFail == nil {
+        if facts.isQuorumUnknown, !isDataOfMajorityLost {
+            findings.append(
+                Finding(
+                    "quorum-unknown", .error,
+                    "too few servers can be asked from here; other clients may get answers",
+                    remedy: command(.status) ++ "   # after you have corrected that"))
+        } else if isAnySupposedToRun || isDataOfMajorityLost, margin.mayFail == nil {
             findings.append(
                 Finding(
                     "no-quorum", .error, "No majority: clients get no answers. \(margin.text)",

@@ -97,6 +97,16 @@ extension Doctor {
                     remedy: command(.resume, [server.id]), repair: .resume(server: server.id))
             ]
         }
+        if let failure = server.unknown {
+            // No restart helps, and a name that does not resolve has a finding of its own.
+            guard server.addresses != nil else { return [] }
+            return [
+                Finding(
+                    "server-silent", .error, server: server.id,
+                    "server \(server.id) does not answer aviary: \(failure)",
+                    remedy: facts.isExternal ? byHand(failure.advice) : command(.logs, [server.id]))
+            ]
+        }
         guard server.mode != nil else {
             if facts.isExternal { return [unanswered(server)] }
             // No restart changes a promise.

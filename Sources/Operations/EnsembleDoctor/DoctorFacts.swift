@@ -30,6 +30,8 @@ package struct DoctorFacts: Equatable, Sendable {
     package var specFile: String?
     /// Whether the ensemble ever had a leader, so that a majority must have data.
     package var hasBegun = true
+    /// Whether servers that cannot be asked decide if there is a quorum.
+    package var isQuorumUnknown = false
     /// Whether no server was started yet.
     package var isPlanned = false
     /// Why `up` would fail now, apart from ports that other programs use.
@@ -70,6 +72,7 @@ extension ServerFacts {
     /// Takes over what the server reports about itself.
     mutating func adopt(_ seen: ServerStatus, lag: Int?) {
         mode = seen.mode
+        unknown = seen.isUnknown ? seen.failure : nil
         configurationVersion = seen.configurationVersion
         self.lag = lag
         earlyWarnings = seen.earlyWarnings

@@ -62,6 +62,7 @@ struct DoctorVisit {
         facts.openRecovery = ensemble.folder.openRecovery
         facts.specOnRecord = ensemble.folder.staleSpecFile == nil ? ensemble.folder.specFile : nil
         facts.hasUnknownObserver = status.hasUnknownObserver
+        facts.isQuorumUnknown = status.isQuorumUnknown
         facts.treeGroups = status.treeGroups()
         facts.findReached(ensemble.servers, runtime: ensemble.spec.runtime)
         facts.canGrow = ensemble.spec.runtime != .ssh

@@ -186,14 +186,17 @@ package struct SpecVisit {
         let spec = spec
         let status = EnsembleStatus.external(spec)
         facts.hasUnknownObserver = status.hasUnknownObserver
+        facts.isQuorumUnknown = status.isQuorumUnknown
         facts.treeGroups = status.treeGroups()
         let lags = status.lags { EnsembleStatus.external(spec) }
         let texts = ProbeAddress.ask("conf", folders.map(\.clientPlace))
         facts.servers = zip(folders, texts).map { folder, text in
             var server = ServerFacts(id: folder.server.id, directory: folder.path)
-            server.host = folder.server.host
+            server.host = folder.clientHost
             server.port = folder.server.ports.client
-            server.addresses = Probe.names(of: folder.server.host)
+            // With another address for clients, only the servers must know the name.
+            server.addresses =
+                Probe.names(of: folder.server.host) ?? Probe.names(of: server.host).map { _ in [] }
             server.hasConfiguration = text != nil
             server.settings = settings(text)
             server.data = DirectoryFacts(server.settings.dataDirectory)

@@ -146,6 +146,13 @@ extension EnsembleImport {
                 "only some users may read /zookeeper/config. Name a file with the "
                     + "user:password of one of them: --credential FILE")
         }
+        let places = addresses.servers.map { ProbeAddress(host: $0.host, port: $0.port) }
+        for (place, answer) in zip(places, Probe.examine(places)) {
+            guard let failure = answer.failure, failure.kind == .refused else { continue }
+            throw LauncherError(
+                .unreachable,
+                "\(place.text) cannot be asked: \(failure.description). \(failure.advice)")
+        }
         let text = addresses.servers.map(\.description).joined(separator: ",")
         throw LauncherError(
             .unreachable,

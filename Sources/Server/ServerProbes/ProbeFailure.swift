@@ -34,6 +34,18 @@ package struct ProbeFailure: Error, Equatable, CustomStringConvertible {
         (self.kind, self.description) = (kind, description)
     }
 
+    /// A sentence on what to do, for a server that aviary did not start.
+    package var advice: String {
+        switch kind {
+        case .down: "Start it"
+        case .silent: "Check its host, the firewall and its log"
+        case .refused:
+            "Name a file with the right TLS settings for clients: \(ClientSecurity.variable)=FILE"
+        case .unreachable: "Check its host, or name an address that this machine can reach"
+        case .foreign: "Check the address"
+        }
+    }
+
     /// Explains an error of a connection.
     init(_ error: any Error) {
         switch error {

@@ -28,7 +28,9 @@ struct LeaderShowCommand: ParsableCommand {
     func run() throws {
         try Program.run {
             let found = try StatusSource(spec, ensemble)
-            guard let leader = found.look().leader else {
+            let status = found.look()
+            guard let leader = status.leader else {
+                if let reason = status.whyUnknown { throw LauncherError(.unreachable, reason) }
                 throw LauncherError(
                     .unreachable,
                     "\(found.name) has no leader. "

@@ -36,6 +36,7 @@ struct PlanCommand: AsyncParsableCommand {
             let applier = try source.applier(settings)
             let name = source.name
             guard let plan = try await applier.plan() else {
+                if let reason = applier.whyUnknown { throw LauncherError(.unreachable, reason) }
                 throw LauncherError(
                     .unreachable,
                     "\(name) has no leader, so its members cannot be read: " ++ source.remedy)

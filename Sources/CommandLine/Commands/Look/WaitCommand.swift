@@ -73,7 +73,7 @@ struct WaitCommand: ParsableCommand {
         case .ready: return status.missing.map { Message($0) }
         case .leader:
             if status.leader != nil { return nil }
-            return "there is no leader: \(status.quorum.text)"
+            return status.whyUnknown ?? "there is no leader: \(status.quorum.text)"
         case .synced:
             if let missing = status.missing { return Message(missing) }
             guard let leader = status.leader else { return "there is no leader" }

@@ -50,9 +50,10 @@ package struct EnsembleStatus: Sendable {
         guard silent.isEmpty else {
             return silent.map { server in
                 let state = server.state
+                let reason = server.isUnknown ? server.failure.map { " (\($0))" } ?? "" : ""
                 return
                     "server \(server.id) "
-                    + "\(state == ServerStatus.silence ? "does not answer" : "is \(state)")"
+                    + "\(state == ServerStatus.silence ? "does not answer" : "is \(state)")\(reason)"
             }.joined(separator: ", ")
         }
         guard servers.count > 1 else { return nil }
@@ -89,9 +90,10 @@ package struct EnsembleStatus: Sendable {
 
     /// Returns how many servers may still fail when these servers have stopped.
     package func quorum(without ids: [Int]) -> QuorumArithmetic {
-        func isServing(_ server: ServerStatus) -> Bool {
-            server.mode != nil && !ids.contains(server.id)
-        }
+        quorum { $0.mode != nil && !ids.contains($0.id) }
+    }
+
+    func quorum(where isServing: (ServerStatus) -> Bool) -> QuorumArithmetic {
         guard let committed else {
             return QuorumArithmetic(
                 servers.filter { !$0.isObserver }.map {
@@ -119,6 +121,7 @@ package struct EnsembleStatus: Sendable {
             return "\(quorum.text). Clients get no answers. \(subject) no data, so a start does "
                 ++ "not help. To see what is left: \(run: .recover, "--ensemble", name)"
         }
+        if let whyUnknown { return whyUnknown }
         if servers.allSatisfy(\.hasStopped) {
             return "\(name) is stopped. Start it: \(run: .up, "--ensemble", name)"
         }
@@ -184,7 +187,9 @@ package struct EnsembleStatus: Sendable {
         }
         return .fields([
             "ensemble": .string(name), "ready": .bool(isReady), "missing": JSONValue(missing),
-            "quorum": quorum.json, "servers": .list(rows),
+            "quorum": quorum.json.setting("text", .string(quorumText))
+                .setting("known", .bool(!isQuorumUnknown)),
+            "servers": .list(rows),
         ]).setting("backup", backup?.json)
     }
 }
@@ -204,6 +209,7 @@ extension ServerStatus {
                 }), "earlyWarnings": .integer(earlyWarnings.values.reduce(0, Int.sum)),
             "configVersion": JSONValue(configurationVersion), "pid": JSONValue(pid.map(Int.init)),
             "processorPercent": JSONValue(share), "residentBytes": JSONValue(usage?.residentBytes),
+            "failure": JSONValue(failure?.kind.rawValue), "reason": JSONValue(failure?.description),
         ])
     }
 }

@@ -80,22 +80,31 @@ package struct ServerAnswer {
     package private(set) var configuration = ""
     /// Whether the server has answered anything at all.
     package private(set) var hasAnswered = false
+    /// Why it has not; nil if it has, or if it was not asked.
+    package private(set) var failure: ProbeFailure?
 
     /// Asks all servers at the same time, and ignores answers from servers of other ensembles.
-    package static func ask(_ servers: [AskedServer]) -> [ServerAnswer] {
+    ///
+    /// `mayWantTLS`: the caller does not know their settings.
+    package static func ask(_ servers: [AskedServer], mayWantTLS: Bool = false) -> [ServerAnswer] {
         var answers = servers.map { _ in ServerAnswer() }
         let asked = servers.indices.filter { servers[$0].mayAnswer && !servers[$0].isPaused }
         // Ask `srvr` first and alone: then the number of connections includes only one of the
         // launcher's.
-        let summaries = ProbeAddress.ask("srvr", asked.map { servers[$0].place })
-        let answered = zip(asked, summaries).filter { !($1 ?? "").isEmpty }
+        let all = asked.map { servers[$0].place }
+        let summaries = mayWantTLS ? Probe.examine(all) : Probe.ask(["srvr"], all).map { $0[0] }
+        for (index, summary) in zip(asked, summaries) { answers[index].failure = summary.failure }
+        let answered = zip(asked, summaries).filter { $1.failure == nil }
         let places = answered.map { servers[$0.0].place }
         let more = Probe.ask(["mntr", "conf"], places)
         for (place, (index, summary)) in answered.enumerated() {
             let configuration = try? more[place][1].get()
-            guard servers[index].isOwn(configuration) else { continue }
+            guard servers[index].isOwn(configuration) else {
+                answers[index].failure = ProbeFailure(.foreign, "another ensemble has its port")
+                continue
+            }
             answers[index].hasAnswered = true
-            answers[index].summary = ServerSummary(summary)
+            answers[index].summary = ServerSummary(try? summary.get())
             answers[index].figures = ServerFigures(try? more[place][0].get())
             answers[index].configuration = configuration ?? ""
         }
@@ -110,7 +119,7 @@ package struct ServerAnswer {
     /// Takes the answer of the AdminServer, because the client port rejects the launcher.
     private mutating func read(_ answer: AdminState, of server: AskedServer) {
         guard let told = answer.summary, server.isOwn(answer.configuration) else { return }
-        hasAnswered = true
+        (hasAnswered, failure) = (true, nil)
         summary = told
         figures = answer.figures
         configuration = answer.configuration

@@ -70,7 +70,18 @@ package struct ServerStatus: Sendable {
     /// The state of a server about which nothing is known.
     static let silence = "no answer"
     /// Whether anything answers at the client address.
-    private var hasAnswered = false
+    private(set) var hasAnswered = false
+    /// Why the server has not answered; nil if it has, or if it certainly does not run.
+    package private(set) var failure: ProbeFailure?
+
+    /// Whether the server may serve other clients, although it does not answer this command.
+    package var isUnknown: Bool {
+        switch failure?.kind {
+        case .refused, .unreachable: true
+        case .silent: isElsewhere || problem != nil
+        case .down, .foreign, nil: false
+        }
+    }
 
     /// The reason why the server's host cannot be reached; nil if it can.
     var problem: String?
@@ -84,6 +95,7 @@ package struct ServerStatus: Sendable {
         if isElsewhere { return hasAnswered ? "not serving" : ServerStatus.silence }
         if problem != nil { return "unreachable" }
         if pid == nil { return isStoppedOnPurpose ? "stopped" : "dead" }
+        if isUnknown { return ServerStatus.silence }
         return usage?.isPaused ?? false ? "paused" : "not serving"
     }
 
@@ -107,7 +119,7 @@ package struct ServerStatus: Sendable {
                 return isElsewhere
                     ? AskedServer(place: place)
                     : AskedServer(place: place, files: folders[index], pid: all[index].pid)
-            })
+            }, mayWantTLS: isElsewhere)
         for (index, answer) in answers.enumerated() {
             all[index].read(answer)
             if answer.summary.mode != nil, let epoch = folders[index].currentEpoch {
@@ -135,7 +147,7 @@ package struct ServerStatus: Sendable {
 
     private mutating func read(_ answer: ServerAnswer) {
         let summary = answer.summary
-        hasAnswered = answer.hasAnswered
+        (hasAnswered, failure) = (answer.hasAnswered, answer.failure)
         mode = summary.mode
         zxid = summary["Zxid"]
         transaction = summary.zxid

@@ -32,7 +32,7 @@ struct UsageProbe {
             }
             return Asked(
                 folder: folder, place: place,
-                problem: UsageProbe.obstacle(folder, isElsewhere: isElsewhere))
+                problem: told == nil ? UsageProbe.obstacle(folder, isElsewhere: isElsewhere) : nil)
         }
         for (index, answer) in ask("configuration", as: nil) where !isOwn(answer, index) {
             let port = servers[index].place?.text ?? ""

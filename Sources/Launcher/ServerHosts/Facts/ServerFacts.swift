@@ -91,6 +91,8 @@ package struct ServerFacts: Equatable, Sendable {
 
     /// The reason why the host or the container engine does not answer; nil if it answers.
     package var unreachable: String?
+    /// Why the server cannot be asked, although it may serve other clients.
+    package var unknown: ProbeFailure?
     /// Whether the process runs.
     package var isRunning = true
     /// Whether a signal has paused the process.
