@@ -292,27 +292,4 @@ package enum StreamSocket {
             return nil
         #endif
     }
-
-    /// Returns a blocking socket that is connected to the Unix socket at a path.
-    package static func connect(toPath path: String) throws(SystemError) -> CInt {
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        let name = Array(path.utf8)
-        guard name.count < MemoryLayout.size(ofValue: address.sun_path) else {
-            throw SystemError(ENAMETOOLONG)
-        }
-        unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: name) }
-        let descriptor = prepared(try checked { socket(AF_UNIX, streamSocket, 0) })
-        if connectLocally(descriptor, address) == 0 { return descriptor }
-        defer { Descriptor.close(descriptor) }
-        throw .last
-    }
-}
-
-private func connectLocally(_ socket: CInt, _ address: sockaddr_un) -> CInt {
-    unsafe withUnsafePointer(to: address) {
-        unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-            unsafe connect(socket, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
-        }
-    }
 }

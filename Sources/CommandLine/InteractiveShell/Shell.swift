@@ -23,7 +23,9 @@ package enum Shell {
             input: StandardInput(),
             findTLS: { servers in
                 // A client with TLS knows itself why it reaches no server.
-                guard !usesTLS(arguments), (try? security.configuration()) == nil else { return nil }
+                guard !usesTLS(arguments), (try? security.configuration()) == nil else {
+                    return nil
+                }
                 // All servers usually have the same settings.
                 let places = ((try? ConnectString(servers).servers) ?? []).prefix(3).map {
                     ProbeAddress(host: $0.host, port: $0.port)

@@ -69,7 +69,8 @@ extension ChangeAdvice {
         if session == .loginRefused { return loginRefused("could not \(step.text) \(limit)") }
         let next: Message = "Type: \(advice(about: step))"
         if step == .awaitQuorum {
-            return LauncherError(.unreachable, whyUnknown ?? ("there is no leader \(limit). " ++ next))
+            return LauncherError(
+                .unreachable, whyUnknown ?? ("there is no leader \(limit). " ++ next))
         }
         let reason = session == .missing ? ": the servers give aviary no session" : ""
         return LauncherError("could not \(step.text) \(limit)\(reason). " ++ next)

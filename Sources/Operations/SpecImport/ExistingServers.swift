@@ -58,16 +58,32 @@ package struct ExistingServers {
             authentication: credential.map { try CredentialFile.read($0) })
     }
 
-    /// Returns a spec of the servers at `HOST:PORT,…`, to observe them; nil if the word is no address.
-    package static func running(at word: String?) async throws -> EnsembleSpec? {
-        guard let word, ExistingServers(sources: [word]).isLive else { return nil }
-        var spec: EnsembleSpec
+    /// Returns a spec of the servers at `HOST:PORT,…`.
+    ///
+    /// `asTyped`: a server that does not answer at its published address gets the typed one, as behind
+    /// the port mappings of containers. No change may use such a spec.
+    package static func running(
+        at word: String, credential: String?, asTyped: Bool
+    ) async throws -> EnsembleSpec {
         if let alone = standalone(at: word) {
-            spec = EnsembleSpec(name: word, runtime: .external, config: [], servers: [alone])
-        } else {
-            spec = try await ExistingServers(sources: [word]).imported(as: "imported").spec
+            return EnsembleSpec(name: word, runtime: .external, config: [], servers: [alone])
         }
+        let found = try await ExistingServers(
+            sources: [word], credential: credential, areAddresses: true
+        ).imported(as: "imported")
+        var spec = found.spec
         spec.name = word
+        guard asTyped else { return spec }
+        let published = spec.servers.map {
+            ProbeAddress(host: spec.clientHost(of: $0), port: $0.ports.client)
+        }
+        for (index, answer) in Probe.ask(["srvr"], published).enumerated() {
+            guard answer[0].failure != nil, let typed = found.named[spec.servers[index].id] else {
+                continue
+            }
+            spec.servers[index].clientHost = typed.host
+            spec.servers[index].ports.client = typed.port
+        }
         return spec
     }
 

@@ -186,6 +186,7 @@ def test_data_id_and_settings_survive_the_purge_of_apaches_packages(boot, debian
         machine(f"{after}\ndpkg -P zookeeperd zookeeper")
         machine.reboot()
         assert "42" in machine.until("aviary cli -server localhost:2199 get /orders").split()
+        assert "localhost:2199" in machine("aviary status")
         assert machine("cat /var/lib/zookeeper/myid; stat -c %U:%G:%a /var/lib/zookeeper").split() == ["7", "zookeeper:zookeeper:750"]
 
 

@@ -42,8 +42,12 @@ struct BackupSourceOptions: ParsableArguments {
     }
 
     var source: BackupSource {
-        let isNamed = [spec, config, server].contains { $0 != nil }
-        let config = config ?? (isNamed ? nil : OwnServer(ensemble)?.configuration)
+        var (server, config) = (server, config)
+        switch server ?? config == nil ? try? ensemble.target(spec) : nil {
+        case .addresses(let addresses): server = addresses
+        case .server(let found): config = found.configuration
+        case .managed, .spec, nil: break
+        }
         return BackupSource(
             server: server, config: config, credential: credential, in: ensemble.place.home
         ) { try own() }
@@ -51,12 +55,8 @@ struct BackupSourceOptions: ParsableArguments {
 
     /// Returns the ensemble of the spec, or of this machine.
     private func own() throws -> BackupSource.Known {
-        var options = ensemble
-        if let spec {
-            let read = try SpecFile.read(spec)
-            if read.runtime == .external { return .external(read) }
-            options.name = read.name
-        }
-        return .managed(try options.find())
+        let target = try ensemble.target(spec)
+        if case .spec(let read, _) = target { return .external(read) }
+        return .managed(try target.managed())
     }
 }

@@ -88,7 +88,7 @@ struct RecoverCommand: AsyncParsableCommand {
         (request.lost, request.isLossAccepted) = (lostServers ?? [], acceptLoss)
         (request.copies, request.data, request.into) = (also, data, into)
         if let text = seen.above, let epoch = seen.epoch { request.above = (text, epoch) }
-        if data.isEmpty, OwnServer(ensemble) != nil, let pod = Pod.current {
+        if data.isEmpty, ensemble.ownServer != nil, let pod = Pod.current {
             return try await Program.run { try await recover(pod, request) }
         }
         try Program.run { try data.isEmpty ? recoverEnsemble(request) : recoverFiles(request) }

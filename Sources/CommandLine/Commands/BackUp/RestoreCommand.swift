@@ -84,7 +84,7 @@ struct RestoreCommand: AsyncParsableCommand {
         }
         try await client.perform { session, chroot in
             try await restore.restoreSubtree(
-                Path(path), through: session, chroot, with: client.server ?? "localhost:2181",
+                Path(path), through: session, chroot, with: client.addresses().description,
                 of: client.ownFolder, progress: ReadingLine.show)
         }
     }

@@ -52,17 +52,6 @@ struct ChangeOptions: ParsableArguments {
     /// Returns the folder of the ensemble that the options name.
     func find() throws -> EnsembleFolder { try ensemble.find().folder }
 
-    /// Returns the folder of a running ensemble, for changes that make no sense while it is
-    /// stopped.
-    func findRunning() throws -> EnsembleFolder {
-        let found = try ensemble.find()
-        guard found.isStopped else { return found.folder }
-        let name = found.folder.name
-        throw LauncherError(
-            .unreachable,
-            "\(name) is stopped. Start it: \(run: .up, "--ensemble", name)")
-    }
-
     /// Refuses --credential for an ensemble that aviary started.
     ///
     /// Such an ensemble has its own credential, and the given one would be ignored.
@@ -87,7 +76,7 @@ struct ChangeOptions: ParsableArguments {
         unrecordedLeaving: [Int] = [], leavingStopped: Bool = false,
         _ edit: (inout DesiredState, EnsembleFolder) async throws -> Void
     ) async throws {
-        let folder = try leavingStopped ? findRunning() : find()
+        let folder = try leavingStopped ? ensemble.find().runningFolder() : find()
         try refuseCredential(for: folder)
         let lock = try HeldChangeLock(folder)
         var desired = try DesiredState(folder)
@@ -253,6 +242,14 @@ extension DesiredState {
 }
 
 extension ManagedEnsemble {
+    /// Returns the folder, for changes that make no sense while the ensemble is stopped.
+    func runningFolder() throws -> EnsembleFolder {
+        guard isStopped else { return folder }
+        throw LauncherError(
+            .unreachable,
+            "\(folder.name) is stopped. Start it: \(run: .up, "--ensemble", folder.name)")
+    }
+
     /// Warns about a client port that another program answers too, about certificates, a lost
     /// credential, and an interrupted change.
     func noteUnfinishedChange() {

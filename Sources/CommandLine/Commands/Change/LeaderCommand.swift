@@ -13,28 +13,23 @@ struct LeaderCommand: ParsableCommand {
 }
 
 /// The subcommand `aviary leader`.
-struct LeaderShowCommand: ParsableCommand {
+struct LeaderShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Print the id of the leader.")
 
-    @Argument(
-        help: "The spec, if aviary did not start the servers (runtime external).",
-        completion: .file(extensions: ["yaml", "yml"]))
-    var spec: String?
-
-    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var ensemble: TargetOptions
     @OptionGroup var output: OutputOptions
 
-    func run() throws {
-        try Program.run {
-            let found = try StatusSource(spec, ensemble)
+    func run() async throws {
+        try await Program.run {
+            let found = try await ensemble.resolve()
             let status = found.look()
             guard let leader = status.leader else {
                 if let reason = status.whyUnknown { throw LauncherError(.unreachable, reason) }
                 throw LauncherError(
                     .unreachable,
                     "\(found.name) has no leader. "
-                        ++ "'\(run: .status, spec ?? "")' shows which servers "
+                        ++ "'\(run: .status, found.own == nil ? found.target.word : "")' shows which servers "
                         ++ "are missing")
             }
             output.show(
@@ -59,7 +54,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
     var id: Int
 
     @Argument(
-        help: "The spec of an ensemble that aviary did not start (runtime external).",
+        help: "The ensemble, as with --ensemble.",
         completion: .file(extensions: ["yaml", "yml"]))
     var spec: String?
 
@@ -74,7 +69,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             settings.tell = { progress.show($0) }
             let interruption = Interruption()
             settings.isInterrupted = { interruption.hasCome }
-            let (name, move) = try mover(settings)
+            let (name, move) = try await mover(settings)
             let report: LeaderMoveReport
             do { report = try await move.run(to: id) } catch let interrupted as ChangeInterrupted {
                 progress.finish()
@@ -94,32 +89,18 @@ struct LeaderMoveCommand: AsyncParsableCommand {
 
     private func mover(
         _ settings: ChangeSettings
-    ) throws -> (name: String, move: LeaderMove) {
-        func hosted(_ folder: EnsembleFolder) throws -> (String, LeaderMove) {
+    ) async throws -> (name: String, move: LeaderMove) {
+        let found = try await EnsembleHandle(
+            options.ensemble.target(spec), credential: options.credential, forChange: true)
+        if let folder = try found.own?.runningFolder() {
             let target = ChangeTarget.hosted(folder, binary: Program.path, lock: nil)
-            return (folder.name, try LeaderMove(target, DesiredState(folder).spec, settings))
-        }
-        if spec == nil, let server = OwnServer(options.ensemble) {
-            let (read, login) = (try server.spec(), try options.authentication())
-            let target = ChangeTarget.external(
-                authentication: login ?? server.authentication, roll: nil)
-            return (read.name, try LeaderMove(target, read, settings))
-        }
-        guard let spec else { return try hosted(options.findRunning()) }
-        let read = try SpecFile.read(spec)
-        guard read.runtime == .external else {
-            let folder = try options.ensemble.place.home.find(
-                options.ensemble.name ?? read.name, startedBy: spec)
-            CommandHints.concern(folder.name, in: options.ensemble.place.home)
-            return try hosted(folder)
+            return (found.name, try LeaderMove(target, DesiredState(folder).spec, settings))
         }
         var settings = settings
-        settings.specFile = spec
-        return (
-            read.name,
-            try LeaderMove(
-                .external(authentication: options.authentication(), roll: nil), read, settings)
-        )
+        settings.specFile = found.target.word
+        let target = ChangeTarget.external(
+            authentication: try options.authentication() ?? found.authentication, roll: nil)
+        return (found.name, try LeaderMove(target, found.spec, settings))
     }
 
     private func show(_ report: LeaderMoveReport, _ name: String) {

@@ -19,7 +19,7 @@ struct RollCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: "The ids of the servers (default: all), and the spec (runtime external).",
+        help: "The ids of the servers (default: all), and the ensemble, as with --ensemble.",
         completion: .file(extensions: ["yaml", "yml"]))
     var words: [String] = []
 
@@ -57,14 +57,15 @@ struct RollCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await Program.run {
-            if let path = specs.first {
-                let spec = try SpecFile.read(path)
-                if spec.runtime == .external { return try await rollExternal(spec, path) }
-                var options = options
-                let name = options.ensemble.name ?? spec.name
-                _ = try options.ensemble.place.home.find(name, startedBy: path)
-                options.ensemble.name = name
-                return try await rollOwn(options)
+            var options = options
+            if specs.first ?? options.ensemble.name != nil {
+                let target = try options.ensemble.target(specs.first)
+                guard let folder = target.folder else {
+                    let found = try await EnsembleHandle(
+                        target, credential: options.credential, forChange: true)
+                    return try await rollExternal(found.spec, target.word)
+                }
+                options.ensemble.name = folder.name
             }
             try await rollOwn(options)
         }

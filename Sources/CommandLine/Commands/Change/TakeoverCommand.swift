@@ -68,6 +68,7 @@ struct TakeoverCommand: AsyncParsableCommand {
     private var product: ServerProduct { back ? .apache : .aviary }
 
     func validate() throws {
+        try options.ensemble.requireName()
         guard !sources.isEmpty else {
             throw ValidationError("name a server as HOST:PORT, the zoo.cfg files, or a spec")
         }

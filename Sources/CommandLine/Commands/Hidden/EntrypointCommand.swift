@@ -77,7 +77,7 @@ struct EntrypointCommand: AsyncParsableCommand {
             throw ExitCode(ExitStatus.inputIsWrong.rawValue)
         }
         guard let shellWords else { return }
-        let shell = OwnServer.shell(shellWords)
+        let shell = ConfiguredServer.shell(shellWords)
         let code = await Shell.run(
             arguments: shell.words, version: AviaryVersion.serverLine, security: shell.security)
         if code != 0 { throw ExitCode(code) }

@@ -21,13 +21,13 @@ struct CheckCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await Program.run {
-            let (read, warningCount) = try SpecFile.examine(spec)
+            let read = try SpecFile.read(spec)
             let findings = try await Doctor.check(
                 read, file: spec, in: place.home, binary: Program.path)
             if !output.json, read.criticalZones().isEmpty, let line = read.zoneSummary() {
                 Program.show(line)
             }
-            try FindingText(findings, shownBefore: warningCount).show(output)
+            try FindingText(findings, shownBefore: SpecFile.warningCount).show(output)
         }
     }
 }

@@ -3,7 +3,6 @@ import ConsoleAccess
 import Ensembles
 import Messages
 import ServerProbes
-import Storage
 
 /// The subcommand `aviary console [NAME] [--print]`.
 struct ConsoleCommand: ParsableCommand {
@@ -67,12 +66,8 @@ struct ConsoleCommand: ParsableCommand {
     }
 
     private func find() throws -> ManagedEnsemble {
-        if let name, !ensemble.place.home.names.contains(name),
-            name.contains("/") || (try? POSIXFileSystem().exists(name)) == true
-        {
-            let source = try StatusSource(name, ensemble)
-            if let own = source.own { return own }
-            let server = source.external?.servers.first
+        if case .spec(let source, _) = try? ensemble.target(name) {
+            let server = source.servers.first
             let place = ProbeAddress(
                 host: server?.clientHost ?? server?.host ?? "HOST",
                 port: server?.ports.admin ?? 8080)
@@ -82,6 +77,7 @@ struct ConsoleCommand: ParsableCommand {
                     + "server of Aviary has its console at its admin port, such as "
                     + "http://\(place.text)/console")
         }
+        if let found = try? ensemble.target(name).managed() { return found }
         do { return try ensemble.find(name) } catch let error as LauncherError {
             guard name == nil, ensemble.name == nil else { throw error }
             throw LauncherError(

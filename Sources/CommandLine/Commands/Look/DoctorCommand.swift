@@ -1,6 +1,5 @@
 import ArgumentParser
 import EnsembleDoctor
-import SpecImport
 
 /// The subcommand `aviary doctor [--fix] [--json]`.
 struct DoctorCommand: AsyncParsableCommand {
@@ -14,12 +13,7 @@ struct DoctorCommand: AsyncParsableCommand {
             others. Exit code 1 if an error is left, 0 otherwise.
             """)
 
-    @Argument(
-        help: "The spec or HOST:PORT, if aviary did not start the servers.",
-        completion: .file(extensions: ["yaml", "yml"]))
-    var spec: String?
-
-    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var ensemble: TargetOptions
     @OptionGroup var output: OutputOptions
 
     @Flag(name: .long, help: "Make the repairs that are safe.")
@@ -27,25 +21,17 @@ struct DoctorCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await Program.run {
-            let home = ensemble.place.home
-            var options = ensemble
-            if let spec {
-                let running = try await ExistingServers.running(at: spec)
-                let (read, warningCount) = try running.map { ($0, 0) } ?? SpecFile.examine(spec)
-                if read.runtime == .external {
-                    // Servers that aviary did not start cannot be repaired from here.
-                    let findings = try await Doctor.examine(
-                        external: read, source: spec, isAddress: running != nil, in: home)
-                    return try FindingText(findings, shownBefore: warningCount).show(output)
-                }
-                options.name = options.name ?? read.name
-            }
-            if spec == nil, let server = OwnServer(options) {
+            let home = ensemble.connection.ensemble.place.home
+            let handle = try await ensemble.resolve()
+            guard var found = handle.own else {
+                // Servers that aviary did not start cannot be repaired from here.
+                var warningCount: Int?
+                if case .spec = handle.target { warningCount = SpecFile.warningCount }
                 let findings = try await Doctor.examine(
-                    external: try server.spec(), source: server.address, isAddress: true, in: home)
-                return try FindingText(findings).show(output)
+                    external: handle.spec, source: handle.target.word,
+                    isAddress: warningCount == nil, in: home)
+                return try FindingText(findings, shownBefore: warningCount ?? 0).show(output)
             }
-            var found = try options.find()
             var findings = try Doctor.examine(found, in: home)
             if fix, try found.repair(findings, report: { Program.note("fixing: \($0)") }) {
                 findings = try Doctor.examine(found, in: home)

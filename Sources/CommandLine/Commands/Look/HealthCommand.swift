@@ -79,13 +79,15 @@ struct HealthCommand: ParsableCommand {
                 ? own.way.alive(own.access, milliseconds: timeout)
                 : own.way.ready(own.access, milliseconds: timeout)
         }
-        let found = try ensemble.find()
+        let target = try ensemble.target()
         var last = ServerHealth(
             false,
-            "\(question == .live ? "not alive" : "not ready"): no server of \(found.folder.name) runs"
-        )
-        for place in try found.folder.runningPlaces() {
-            last = health(of: place, found.folder.security)
+            "\(question == .live ? "not alive" : "not ready"): no server of \(target.word) runs")
+        let places =
+            try target.folder?.runningPlaces()
+            ?? ConnectString.eachServer(in: target.connectString()).map { ($0.host, $0.port) }
+        for place in places {
+            last = health(of: place, target.security)
             if last.isGood { break }
         }
         return last

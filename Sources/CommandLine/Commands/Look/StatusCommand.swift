@@ -1,6 +1,5 @@
 import ArgumentParser
 import Ensembles
-import SpecImport
 
 /// The subcommand `aviary status [--json] [--watch]`.
 struct StatusCommand: AsyncParsableCommand {
@@ -8,12 +7,7 @@ struct StatusCommand: AsyncParsableCommand {
         commandName: "status", abstract: "Show every server, and how many may fail.",
         discussion: "Exit code 69 if the ensemble has no quorum.")
 
-    @Argument(
-        help: "The ensemble, as with --ensemble; its spec; or HOST:PORT of any running server.",
-        completion: .file(extensions: ["yaml", "yml"]))
-    var spec: String?
-
-    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var ensemble: TargetOptions
     @OptionGroup var output: OutputOptions
 
     @Flag(name: .long, help: "Update every second, until Ctrl-C.")
@@ -21,9 +15,7 @@ struct StatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await Program.run {
-            let running = try await ExistingServers.running(at: spec)
-            let found =
-                try running.map(StatusSource.init(external:)) ?? StatusSource(spec, ensemble)
+            let found = try await ensemble.resolve()
             if watch { return LiveView(output, isAboutLoad: false, look: found.look).run() }
             let status = found.look()
             let details = StatusDetails(found, status)

@@ -7,9 +7,10 @@ struct StatusDetails {
     private(set) var fields: [JSONValue.Field] = []
     private(set) var lines: [String] = []
 
-    init(_ source: StatusSource, _ status: EnsembleStatus) {
+    init(_ source: EnsembleHandle, _ status: EnsembleStatus) {
         let down = Set(status.servers.filter { [nil, "read-only"].contains($0.mode) }.map(\.id))
-        if let spec = source.own?.spec ?? source.external, let line = spec.zoneSummary(down: down) {
+        let spec = source.spec
+        if let line = spec.zoneSummary(down: down) {
             fields.append(
                 .init("criticalZones", .list(spec.criticalZones(down: down).map { .string($0) })))
             if status.quorum.mayFail != nil { lines.append(line) }

@@ -5,7 +5,7 @@ import ServerCore
 import ServerHosts
 
 /// The subcommand `aviary top [--by client|connection|path|watch|kind]`.
-struct TopCommand: ParsableCommand {
+struct TopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the load of every server, every second, until Ctrl-C.",
         discussion: """
@@ -13,12 +13,7 @@ struct TopCommand: ParsableCommand {
             seconds.
             """)
 
-    @Argument(
-        help: "The ensemble, as with --ensemble; or the spec of servers with runtime external.",
-        completion: .file(extensions: ["yaml", "yml"]))
-    var spec: String?
-
-    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var ensemble: TargetOptions
     @OptionGroup var output: OutputOptions
 
     @Option(
@@ -50,9 +45,9 @@ struct TopCommand: ParsableCommand {
         if credential != nil { throw ValidationError("--credential needs --by") }
     }
 
-    func run() throws {
-        try Program.run {
-            let found = try StatusSource(spec, ensemble)
+    func run() async throws {
+        try await Program.run {
+            let found = try await ensemble.resolve(credential: credential)
             guard let by else {
                 return LiveView(output, isAboutLoad: true, look: found.look).run()
             }
@@ -65,25 +60,17 @@ struct TopCommand: ParsableCommand {
     }
 
     private func usage(
-        of found: StatusSource, by view: UsageView
+        of found: EnsembleHandle, by view: UsageView
     ) throws -> () -> EnsembleUsage {
-        if let own = found.own {
-            try ChangeOptions.refuse(credential, for: own.folder)
-            let authentication = own.folder.operatorCredential?.authentication
-            return {
-                EnsembleUsage.ask(
-                    own.servers, named: found.name, by: view, authentication: authentication)
-            }
-        }
+        if let own = found.own { try ChangeOptions.refuse(credential, for: own.folder) }
         let authentication =
-            try credential.map { try ChangeOptions.authentication(in: $0) }
-            ?? (spec == nil ? OwnServer(ensemble)?.authentication : nil)
-        // No folder: this machine has no files of these servers.
-        let folders = found.external.map { ServerFolder.all(of: $0, in: "/dev/null") } ?? []
+            try credential.map(ChangeOptions.authentication) ?? found.authentication
+        // No folder: this machine has no files of servers that another tool starts.
+        let folders = found.own?.servers ?? ServerFolder.all(of: found.spec, in: "/dev/null")
         return {
             EnsembleUsage.ask(
                 folders, named: found.name, by: view, authentication: authentication,
-                isElsewhere: true)
+                isElsewhere: found.own == nil)
         }
     }
 }

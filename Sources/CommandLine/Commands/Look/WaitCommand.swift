@@ -2,9 +2,10 @@ import ArgumentParser
 import Ensembles
 import Formats
 import Messages
+import SystemCalls
 
 /// The subcommand `aviary wait --for ready|leader|synced`.
-struct WaitCommand: ParsableCommand {
+struct WaitCommand: AsyncParsableCommand {
     enum Condition: String, ExpressibleByArgument, CaseIterable {
         case ready, leader, synced
     }
@@ -18,12 +19,7 @@ struct WaitCommand: ParsableCommand {
             message says what is missing.
             """)
 
-    @Argument(
-        help: "The ensemble, as with --ensemble; or the spec of servers with runtime external.",
-        completion: .file(extensions: ["yaml", "yml"]))
-    var spec: String?
-
-    @OptionGroup var ensemble: EnsembleOptions
+    @OptionGroup var ensemble: TargetOptions
     @OptionGroup var output: OutputOptions
 
     @Option(name: .customLong("for"), help: "ready, leader or synced.")
@@ -34,12 +30,13 @@ struct WaitCommand: ParsableCommand {
         help: "The maximum wait: 2m, or seconds. Default: 60.", transform: TimeSpan.seconds)
     var timeout = 60.0
 
-    func run() throws {
-        try Program.run {
-            let found = try StatusSource(spec, ensemble)
+    func run() async throws {
+        try await Program.run {
+            let end = MonotonicClock.seconds() + timeout
+            let found = try await resolve(until: end)
             let interruption = Interruption()
             var progress = Progress()
-            let (isMet, status) = found.wait(seconds: timeout) {
+            let (isMet, status) = found.wait(seconds: end - MonotonicClock.seconds()) {
                 missing($0) == nil
             } while: {
                 progress.update("waiting, \(missing($0)?.plainText ?? "")")
@@ -58,12 +55,26 @@ struct WaitCommand: ParsableCommand {
                 throw LauncherError(.interrupted, "interrupted. To keep waiting: '\(run: .wait)'")
             }
             let details: Message =
-                spec.map { "'\(run: .status, $0)'" } ?? "'\(run: .status)' and '\(run: .logs)'"
+                found.own == nil
+                ? "'\(run: .status, ShellWord.quoted(found.target.word))'"
+                : "'\(run: .status)' and '\(run: .logs)'"
             throw LauncherError(
                 .unreachable,
                 "\(found.name) is not \(condition == .leader ? "led" : condition.rawValue) "
                     ++ "after \(Int(timeout)) s: \(missing(status) ?? "a server is late"). "
                     ++ "Details: \(details)")
+        }
+    }
+
+    /// Servers at typed addresses tell their members only when they have a quorum.
+    private func resolve(until end: Double) async throws -> EnsembleHandle {
+        while true {
+            do { return try await ensemble.resolve() } catch let error as LauncherError {
+                guard case .addresses = try ensemble.target(), MonotonicClock.seconds() < end,
+                    [.unreachable, .unanswered].contains(error.code)
+                else { throw error }
+                try await Task.sleep(for: .milliseconds(200))
+            }
         }
     }
 

@@ -17,8 +17,11 @@ struct DataOptions: ParsableArguments {
 
     @OptionGroup var ensemble: EnsembleOptions
 
-    /// The named files, or those of the server in this container.
-    private var named: String? { path ?? OwnServer(ensemble)?.configuration }
+    /// The named files, or those of a server with a zoo.cfg.
+    private var named: String? {
+        guard path == nil, case .server(let server) = try? ensemble.target() else { return path }
+        return server.configuration
+    }
 
     /// Finds the files, and all parts of a backup.
     func parts() throws -> DataParts {

@@ -63,6 +63,7 @@ struct UpCommand: AsyncParsableCommand {
     var timeout = 60.0
 
     func validate() throws {
+        try ensemble.requireName()
         if let count, !(1...255).contains(count) {
             throw ValidationError("-n is the number of servers, 1 to 255")
         }

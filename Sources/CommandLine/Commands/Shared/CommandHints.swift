@@ -9,11 +9,18 @@ enum CommandHints {
     /// The ensemble that this run is about; nil if it is the current one.
     private static let subject = Mutex<String?>(nil)
 
-    /// The subcommands that would mean the current ensemble without `-e`.
-    private static let ofOneEnsemble: Set<Remedy.Subcommand> = [
-        .add, .apply, .cli, .console, .doctor, .down, .kill, .leader, .leaderMove, .logs, .pause,
-        .plan, .recover, .remove, .replace, .restart, .resume, .roll, .scale, .spec, .start,
-        .status, .stop, .supervise, .tlsClient, .tlsRenew, .tlsReplaceCA, .top, .up, .wait,
+    /// The subcommands without `-e`, or where it means a new ensemble.
+    private static let ofNoEnsemble: Set<Remedy.Subcommand> = [
+        .check, .generate, .import, .ls, .render, .schema, .server, .takeover, .test, .tlsSecret,
+        .use,
+    ]
+    /// The subcommands whose first argument is a path, but no spec.
+    private static let withPath: Set<Remedy.Subcommand> = [
+        .backup, .elect, .history, .lock, .restore, .watch,
+    ]
+    /// The options by which a command already says what it is about.
+    private static let naming: Set<Substring> = [
+        "-e", "--ensemble", "-server", "--server", "--spec", "--config", "--data", "--status",
     ]
 
     /// Records that this run is about the ensemble `name` in `home`.
@@ -31,8 +38,8 @@ enum CommandHints {
             let words = remedy.arguments.flatMap { $0.split(separator: " ") }
             // A spec names its ensemble.
             let hasSpec = words.first.map { $0.contains("/") || $0.hasPrefix("SPEC") } ?? false
-            guard let ensemble, ofOneEnsemble.contains(remedy.subcommand), !hasSpec,
-                !words.contains("-e"), !words.contains("--ensemble")
+            guard let ensemble, !ofNoEnsemble.contains(remedy.subcommand),
+                !hasSpec || withPath.contains(remedy.subcommand), naming.isDisjoint(with: words)
             else { return remedy.command() }
             return remedy.command(options: ["-e", ensemble])
         }

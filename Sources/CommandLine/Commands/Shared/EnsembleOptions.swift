@@ -3,7 +3,6 @@ import Ensembles
 import Formats
 import Messages
 import Specs
-import Storage
 
 /// The folder of all ensembles on this machine.
 struct HomeOptions: ParsableArguments {
@@ -23,44 +22,47 @@ struct HomeOptions: ParsableArguments {
 struct EnsembleOptions: ParsableArguments {
     @Option(
         name: [.customShort("e"), .customLong("ensemble")],
-        help: "The ensemble. Default: the current one ('aviary use NAME'), or the only one.",
+        help: """
+            The ensemble: its name, its spec, HOST:PORT,... or a zoo.cfg. Default: the current one \
+            ('aviary use NAME'), or the only one.
+            """,
         completion: .shellCommand("aviary ls --names"))
     var name: String?
 
     @OptionGroup var place: HomeOptions
 
     func validate() throws {
+        if let name, !EnsembleTarget.isSource(name) { try requireName() }
+    }
+
+    /// Refuses files and addresses, where the option gives a name to a new ensemble.
+    func requireName() throws {
         if let name, !SpecParser.isName(name) {
             throw ValidationError(
                 "an ensemble's name has letters, digits, '.', '_' and '-' only: \(name)")
         }
     }
 
-    /// Returns the named ensemble, else the current one, else the only one.
-    ///
-    /// `word` is a name that was typed without an option: 'aviary down orders'.
-    func find(_ word: String? = nil, namedIn file: String? = nil) throws -> ManagedEnsemble {
+    /// Decides which ensemble is meant; `word` was typed without an option: 'aviary down orders'.
+    func target(_ word: String? = nil) throws -> EnsembleTarget {
+        try EnsembleTarget(word, name: name, in: place.home)
+    }
+
+    /// The server of this container or package, if the command means its ensemble.
+    var ownServer: ConfiguredServer? {
+        guard name == nil, case .server(let own) = try? target() else { return nil }
+        return own
+    }
+
+    /// Returns an ensemble that the launcher has started.
+    func find(_ word: String? = nil) throws -> ManagedEnsemble {
         if let word, let name, word != name {
             throw LauncherError(.misused, "name one ensemble, not both \(word) and \(name)")
         }
-        let folder = try place.home.find(word ?? name, namedIn: file)
-        CommandHints.concern(folder.name, in: place.home)
-        guard let spec = try folder.load() else {
-            throw LauncherError(
-                .unreachable,
-                "the ensemble \(folder.name) no longer exists in \(folder.path). "
-                    ++ "'\(run: .ls)' lists all ensembles")
+        guard let name = word ?? name else {
+            return try EnsembleTarget.named(nil, in: place.home).managed()
         }
-        return try ManagedEnsemble(spec, in: folder, binary: Program.path)
-    }
-}
-
-extension HomeOptions {
-    /// Whether a word that may be a file or an ensemble names an ensemble.
-    func isEnsemble(_ word: String) -> Bool {
-        // A folder with this name is not a spec.
-        let file = (try? AtomicFile.read(word, in: POSIXFileSystem(), sizeMax: 1)) ?? nil
-        return file == nil && home.names.contains(word)
+        return try EnsembleTarget(name: name, in: place.home).managed()
     }
 }
 

@@ -3,25 +3,28 @@ import Formats
 import Messages
 import Specs
 import Storage
+import Synchronization
 
 /// Reads the spec file of a command, and reports all its mistakes at once.
 enum SpecFile {
     private static let sizeMax = 2 << 20
+    /// The warnings that this run has shown; a command may read a file several times.
+    private static let shown = Mutex<Set<String>>([])
+
+    static var warningCount: Int { shown.withLock(\.count) }
 
     /// Returns the spec in the file at `path`.
     ///
     /// The ensemble has the name of the file, unless the spec sets another one.
     static func read(_ path: String) throws -> EnsembleSpec {
-        try examine(path).spec
-    }
-
-    /// Returns the spec and the number of warnings that were shown.
-    static func examine(_ path: String) throws -> (spec: EnsembleSpec, warningCount: Int) {
         let text = FileText.decode(try bytes(path))
         let file = path.split(separator: "/").last.map(String.init) ?? path
         let name = file.split(separator: ".").first.map(String.init) ?? "local"
         let (spec, problems) = SpecParser.parse(text, file: path, defaultName: name)
-        for problem in problems { Program.note(problem.rendered(file: path, source: text)) }
+        for line in problems.map({ $0.rendered(file: path, source: text) })
+        where shown.withLock({ $0.insert(line).inserted }) {
+            Program.note(line)
+        }
         let errors = problems.filter { $0.severity == .error }
         guard errors.isEmpty, let spec else {
             throw LauncherError(
@@ -29,7 +32,7 @@ enum SpecFile {
                 "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); "
                     ++ "'\(run: .schema)' prints the format of a spec")
         }
-        return (spec, problems.count)
+        return spec
     }
 
     private static func bytes(_ path: String) throws -> [UInt8] {

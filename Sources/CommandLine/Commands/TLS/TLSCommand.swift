@@ -22,7 +22,7 @@ struct TLSCommand: ParsableCommand {
         @OptionGroup var output: OutputOptions
 
         func find() throws -> ManagedEnsemble {
-            if Pod.current != nil, OwnServer(ensemble) != nil {
+            if Pod.current != nil, ensemble.ownServer != nil {
                 throw LauncherError(
                     .misused,
                     "pods renew their own certificates. For an application: \(run: .tlsSecret, "NAME")"

@@ -8,63 +8,29 @@ import ServerProbes
 
 /// The ensemble that a subcommand is a client of, and the user that it is there.
 struct ClientOptions: ParsableArguments, SessionSource {
-    @Option(
-        name: [
-            .customLong("server"), .customLong("server", withSingleDash: true), .customShort("s"),
-        ],
-        help: "HOST:PORT,...[/CHROOT] of an ensemble, instead of one of this machine.")
-    var server: String?
-
-    @Option(
-        name: [
-            .customLong("client-configuration"),
-            .customLong("client-configuration", withSingleDash: true),
-        ],
-        help: ArgumentHelp(
-            "File with settings for TLS and a login, as for 'aviary cli'.", valueName: "file"),
-        completion: .file())
-    var clientConfiguration: String?
+    @OptionGroup var connection: ConnectionOptions
 
     @Option(
         name: .long, help: "File with user:password, for znodes with an ACL.",
         completion: .file())
     var credential: String?
 
-    @OptionGroup var ensemble: EnsembleOptions
+    var ensemble: EnsembleOptions { connection.ensemble }
+    var server: String? { connection.server }
+    var clientConfiguration: String? { connection.clientConfiguration }
 
-    /// Returns the addresses of the running servers.
-    ///
-    /// If this machine has no ensemble, these are the usual ones, as with `aviary cli`.
+    func target() throws -> EnsembleTarget {
+        try EnsembleTarget(ofClient: ensemble.name, server: server, in: ensemble.place.home)
+    }
+
     func addresses() throws -> ConnectString {
-        if let server {
-            guard ensemble.name == nil else {
-                throw LauncherError(.misused, "name the servers or an ensemble, not both")
-            }
-            do { return try ConnectString(server) } catch {
-                throw LauncherError(.misused, error.message)
-            }
-        }
-        let home = ensemble.place.home
-        if ensemble.name == nil, home.names.isEmpty {
-            return try ConnectString(OwnServer.closed?.address ?? "localhost:2181")
-        }
-        let folder = try home.find(ensemble.name)
-        CommandHints.concern(folder.name, in: home)
-        let running = try folder.runningAddresses()
-        guard !running.isEmpty else {
-            throw LauncherError(
-                .unreachable,
-                "\(folder.name) is stopped. Start it: '\(run: .up, "--ensemble", folder.name)'")
-        }
-        let all = try settings(warn: { _ in }).tls == nil ? running : folder.secured(running)
-        return try ConnectString(all.joined(separator: ","))
+        let text = try target().connectString(withTLS: settings(warn: { _ in }).tls != nil)
+        do { return try ConnectString(text) } catch { throw LauncherError(.misused, error.message) }
     }
 
     func settings() throws -> ZooKeeperClient.Options {
         var options = try settings(warn: Program.note)
-        let folder = server == nil ? try? ensemble.place.home.find(ensemble.name) : nil
-        let own = server == nil && folder == nil ? OwnServer.closed : nil
-        (folder?.securityOfClients ?? own?.security ?? .ofEnvironment).complete(&options)
+        try target().security.complete(&options)
         // The user has chosen whose rights the command has.
         if credential != nil { options.password = nil }
         return options

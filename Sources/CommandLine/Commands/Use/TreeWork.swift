@@ -7,9 +7,7 @@ import TreeFiles
 
 extension ClientOptions {
     /// The ensemble of this machine that the options name; nil for other servers.
-    var ownFolder: EnsembleFolder? {
-        server == nil ? (try? ensemble.place.home.find(ensemble.name)) : nil
-    }
+    var ownFolder: EnsembleFolder? { try? target().folder }
 
     /// Performs requests in a session that ends afterwards, and explains their errors.
     ///

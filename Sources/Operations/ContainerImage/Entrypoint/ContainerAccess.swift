@@ -1,7 +1,7 @@
 internal import AviaryClient
 internal import AviaryJute
 internal import AviaryRecords
-internal import Configuration
+package import Configuration
 internal import NIOSSL
 package import ServerProbes
 package import Specs
@@ -15,7 +15,9 @@ package struct ContainerAccess: Equatable, Sendable {
     static let advice =
         ". If the server's log refuses a certificate, name one for clients in ssl.client.keyStore.location"
 
-    var server = ServerConfiguration()
+    var server: ServerConfiguration
+
+    package init(server: ServerConfiguration = ServerConfiguration()) { self.server = server }
 
     /// Whether the connections to the container's own server have TLS.
     package var usesTLS: Bool {

@@ -1,0 +1,104 @@
+import Configuration
+import ContainerImage
+import Ensembles
+import InteractiveShell
+import Kubernetes
+import ServerProbes
+import SpecImport
+import Specs
+import Storage
+import SystemCalls
+
+/// A server whose zoo.cfg tells a command the members, the certificates and the login.
+struct ConfiguredServer {
+    /// The path of its zoo.cfg.
+    let configuration: String
+    /// Its address for clients; nil unless the command runs in its container.
+    let address: String?
+    private let access: ContainerAccess
+
+    /// Returns the server of this container or package; nil if the launcher has an ensemble here.
+    static func own(in home: EnsembleHome) -> ConfiguredServer? {
+        guard home.names.isEmpty else { return nil }
+        return ofContainer ?? ofPackage
+    }
+
+    private static var ofContainer: ConfiguredServer? {
+        // In a container of another image, a server can be anyone's.
+        guard Files.resolved("/docker-entrypoint.sh") == "/usr/local/bin/aviary",
+            let (plan, path) = Container.running
+        else { return nil }
+        let address = "\(HostName.bracketed(plan.client.host)):\(plan.client.port)"
+        return ConfiguredServer(configuration: path, address: address, access: plan.access)
+    }
+
+    /// The service must be enabled, because some install the package only for its commands.
+    private static var ofPackage: ConfiguredServer? {
+        guard Program.path == "/usr/bin/aviary",
+            FileStatus("/etc/systemd/system/multi-user.target.wants/zookeeper.service") != nil
+        else { return nil }
+        return ConfiguredServer(file: "/etc/zookeeper/conf/zoo.cfg")
+    }
+
+    /// The container's server; nil unless it requires TLS or a login.
+    static var closed: ConfiguredServer? { ofContainer.flatMap { $0.access.isClosed ? $0 : nil } }
+
+    /// Returns the arguments and the security of a shell; it means that server if it names no other.
+    static func shell(_ words: [String]) -> (words: [String], security: ClientSecurity) {
+        guard let target = Shell.target(of: words), target.ensemble == nil, let closed,
+            let address = closed.address
+        else { return (words, .ofEnvironment) }
+        return (["-server", address] + words, closed.security)
+    }
+
+    /// The TLS and the login of a session.
+    var security: ClientSecurity {
+        address == nil ? securityOfMembers : access.inside { authentication }
+    }
+
+    /// The TLS and the login that the members of `spec` require.
+    var securityOfMembers: ClientSecurity {
+        access.security(withTLS: access.membersAtTLSPorts != nil) { authentication }
+    }
+
+    /// The administrator's `user:password`; nil if the container has none.
+    var authentication: String? {
+        guard address != nil else { return nil }
+        if let pod = Pod.current { return pod.awaitCredential() }
+        return ProcessEnvironment["AVIARY_CREDENTIAL"].flatMap { try? CredentialFile.read($0) }
+    }
+
+    /// Returns its members from its files, so that no quorum is needed.
+    func spec() throws -> EnsembleSpec {
+        try Pod.current?.requireOwnMembers()
+        let name = Pod.current?.set ?? "zookeeper"
+        if let secure = access.membersAtTLSPorts {
+            return EnsembleSpec(name: name, runtime: .external, config: [], servers: secure)
+        }
+        var spec = try EnsembleImport.configurations([configuration], name: name).spec
+        spec.runtime = .external
+        return spec
+    }
+}
+
+extension ConfiguredServer {
+    /// Reads a zoo.cfg; nil if the file is something else, such as a spec.
+    init?(file: String) {
+        func text(_ path: String) -> String {
+            let bytes = try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 2 << 20)
+            return FileText.decode(bytes ?? [])
+        }
+        // A spec can come from a pipe, which can be read only once.
+        guard [".cfg", ".conf", ".properties"].contains(where: file.hasSuffix),
+            PropertiesFile(text(file))["servers"] == nil
+        else { return nil }
+        var server = ServerConfiguration.parse(text(file), file: file).configuration
+        guard !server.dataDirectory.isEmpty else { return nil }
+        if let path = server.dynamicConfigFile,
+            let members = try? DynamicFile.parse(text(path), file: path)
+        {
+            server.membership = members
+        }
+        self.init(configuration: file, address: nil, access: ContainerAccess(server: server))
+    }
+}
