@@ -70,6 +70,17 @@ extension Doctor {
                 ++ "to its 4lw.commands.whitelist")
     }
 
+    private func unknown(_ server: ServerFacts, _ failure: ProbeFailure) -> [Finding] {
+        // A name that does not resolve has a finding of its own.
+        guard server.addresses != nil else { return [] }
+        return [
+            Finding(
+                "server-silent", .error, server: server.id,
+                "server \(server.id) does not answer aviary: \(failure)",
+                remedy: facts.isExternal ? byHand(failure.advice) : command(.logs, [server.id]))
+        ]
+    }
+
     func examineProcess(_ server: ServerFacts) -> [Finding] {
         guard server.isRunning else {
             let isHarmless =
@@ -97,16 +108,7 @@ extension Doctor {
                     remedy: command(.resume, [server.id]), repair: .resume(server: server.id))
             ]
         }
-        if let failure = server.unknown {
-            // No restart helps, and a name that does not resolve has a finding of its own.
-            guard server.addresses != nil else { return [] }
-            return [
-                Finding(
-                    "server-silent", .error, server: server.id,
-                    "server \(server.id) does not answer aviary: \(failure)",
-                    remedy: facts.isExternal ? byHand(failure.advice) : command(.logs, [server.id]))
-            ]
-        }
+        if let failure = server.unknown { return unknown(server, failure) }
         guard server.mode != nil else {
             if facts.isExternal { return [unanswered(server)] }
             // No restart changes a promise.
@@ -134,8 +136,7 @@ extension Doctor {
             findings.append(
                 Finding(
                     "restart-pending", .warning, server: server.id,
-                    "server \(server.id) still runs with old settings: "
-                        + server.pending.text,
+                    "server \(server.id) still runs with old settings: " + server.pending.text,
                     remedy: command(.apply)))
         }
         if let version = server.configurationVersion, let committed = facts.committed,

@@ -73,7 +73,7 @@ struct WaitCommand: AsyncParsableCommand {
                 guard case .addresses = try ensemble.target(), MonotonicClock.seconds() < end,
                     [.unreachable, .unanswered].contains(error.code)
                 else { throw error }
-                try await Task.sleep(for: .milliseconds(200))
+                MonotonicClock.sleep(milliseconds: 200)
             }
         }
     }
