@@ -523,6 +523,19 @@ def test_compose_files_of_this_project_start_servers_that_keep_data(project, kaz
 
 
 @pytest.mark.budget(300)
+def test_commands_see_a_compose_ensemble_from_the_host_and_from_inside(project, tmp_path):
+    ensemble = project(re.sub(r"\n.*build: .*", "", (FILES / "three-servers.yaml").read_text()))
+    ensemble("up", "-d")
+    containers = [ensemble.container(f"zoo{each}").wait_ready() for each in (1, 2, 3)]
+    host, addresses = Launcher(tmp_path), [f"127.0.0.1:{port}" for port in ensemble.ports.values()]
+    assert "3 serving" in host.do("status", ",".join(addresses))
+    host.do("doctor", ",".join(addresses))
+    assert "quorum unknown" in host.do("status", addresses[0], code=69)
+    assert "recover" not in host.do("doctor", addresses[0], code=1)
+    assert not json.loads(containers[0].exec("aviary", "top", "--by", "client", "--once", "--json"))["silent"]
+
+
+@pytest.mark.budget(300)
 def test_leftover_volumes_do_not_replace_a_new_compose_ensemble(engine, project, kazoo, tmp_path):
     ensemble = project("")
 
