@@ -173,7 +173,9 @@ extension Doctor {
                         key.name, of: known, "the same \(key.name) for all, under config")))
         }
         findings += compareBinaries()
-        let directories = Dictionary(grouping: known) { "\($0.data.path) at \($0.host)" }
+        let directories = Dictionary(grouping: known) {
+            "\($0.data.path) at \($0.memberHost ?? $0.host)"
+        }
         for (place, servers) in directories.sorted(by: { $0.key < $1.key }) where servers.count > 1
         {
             findings.append(

@@ -192,7 +192,7 @@ package struct SpecVisit {
         let texts = ProbeAddress.ask("conf", folders.map(\.clientPlace))
         facts.servers = zip(folders, texts).map { folder, text in
             var server = ServerFacts(id: folder.server.id, directory: folder.path)
-            server.host = folder.clientHost
+            (server.host, server.memberHost) = (folder.clientHost, folder.server.host)
             server.port = folder.server.ports.client
             // With another address for clients, only the servers must know the name.
             server.addresses =

@@ -86,6 +86,8 @@ package struct ServerFacts: Equatable, Sendable {
     package var directory: String
     /// The host on which the server must run.
     package var host = "localhost"
+    /// The host in the list of members, if `host` is an address for clients, such as a port map's.
+    package var memberHost: String?
     /// The client port.
     package var port = 0
 
