@@ -586,7 +586,7 @@ def test_remove_warns_that_no_server_may_fail_and_says_how_to_undo_it(aviary):
     file.write_text("servers: 3\n")
     for words in (("plan", file), ("apply", file), ("roll", file)):
         code, _, err = aviary(*words)
-        assert code == 69 and f"there is no ensemble orders yet. To start it with this spec: aviary up {file}" in err, err
+        assert code == 69 and "there is no ensemble orders" in err and f"Start it: aviary up {file}" in err, err
     aviary.do("up", "--detach", file)
     code, _, err = aviary("remove", 1, 2)
     lines = err.splitlines()

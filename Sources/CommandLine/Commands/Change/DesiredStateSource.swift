@@ -103,7 +103,7 @@ struct DesiredStateSource {
                     authentication: try options.authentication(), spec: path,
                     credential: options.credential), spec)
         case .process, .docker, .ssh:
-            let folder = try home.find(options.ensemble.name ?? spec.name, startedBy: path)
+            let folder = try home.find(options.ensemble.name ?? spec.name, namedIn: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
             let lock = try lock(folder)
@@ -226,19 +226,6 @@ struct DesiredStateSource {
             "start a majority of its servers, and check the client addresses in the spec "
                 ++ "(host, clientHost, and the port client); '\(run: .status, spec)' shows which "
                 ++ "answer"
-        }
-    }
-}
-
-extension EnsembleHome {
-    /// Returns the ensemble of a spec; if it does not exist yet, throws the command that starts it.
-    func find(_ name: String, startedBy spec: String) throws -> EnsembleFolder {
-        do { return try find(name) } catch {
-            guard error.code == .unreachable else { throw error }
-            throw LauncherError(
-                .unreachable,
-                "there is no ensemble \(name) yet. To start it with this spec: "
-                    ++ "\(run: .up, spec)")
         }
     }
 }
