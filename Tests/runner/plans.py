@@ -82,12 +82,13 @@ def quick_tests(name: str, part: str, workers: int = 0) -> Stage:
 def first() -> list[Stage]:
     return [build(), tools(), *style(), quick_tests("interop", "first", 2 * CORES),
             Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS)], ("build",)),
-            Stage("seeds", lambda: [Command(*IDLE, BUILD / "debug" / "simulate", *KINDS, "--seeds", 3)], ("build",))]
+            Stage("seeds", lambda: [Command(*IDLE, BUILD / "debug" / "simulate", *KINDS, "--seeds", 1)], ("build",))]
 
 
 def rest() -> list[Stage]:
     return [build(), tools(), quick_tests("interop", "rest", 2 * CORES), quick_tests("machine", "rest"),
-            Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, priority=("nice",))], ("build",))]
+            Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, priority=("nice",))], ("build",)),
+            Stage("seeds", lambda: [Command(*IDLE, BUILD / "debug" / "simulate", *KINDS, "--first", 2, "--seeds", 2)], ("build",))]
 
 
 def remaining(stage: str, *words: object) -> list[Command]:

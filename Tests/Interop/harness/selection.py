@@ -17,7 +17,7 @@ def stage(item: pytest.Function) -> str:
 
 
 def parts(items: list[pytest.Function], is_whole: bool) -> dict[pytest.Function, str]:
-    """Returns the part of each test. `first` is the first quick test of each file that needs no container engine."""
+    """Returns the part of each test. `first` is the first quick test without a container engine, of every second file of a folder."""
     long = {line for line in (places.INTEROP / "long.txt").read_text().splitlines() if line and not line.startswith("#")}
     found, files, stale = {}, set(), set(long)
     for item in items:
@@ -28,7 +28,7 @@ def parts(items: list[pytest.Function], is_whole: bool) -> dict[pytest.Function,
         elif names & long or stage(item) in ("kubernetes", "alone"):
             found[item] = "long"
         elif stage(item) == "interop" and item.path not in files:
-            found[item] = "first"
+            found[item] = "rest" if sum(file.parent == item.path.parent for file in files) % 2 else "first"
             files.add(item.path)
         else:
             found[item] = "rest"
