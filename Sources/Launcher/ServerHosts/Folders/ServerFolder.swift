@@ -200,8 +200,13 @@ package struct ServerFolder: Sendable {
     package func membersOfServer(in fileSystem: any FileSystem) throws(StorageError) -> String? {
         guard let old = try AtomicFile.read(configurationPath, in: fileSystem) else { return nil }
         let entries = PropertiesFile(String(decoding: old, as: UTF8.self))
-        let file = entries["dynamicConfigFile"]?.value
-        return file?.contains(".dynamic.") ?? false ? file : nil
+        guard let file = entries["dynamicConfigFile"]?.value, file.contains(".dynamic.") else {
+            return nil
+        }
+        // The folder can have another path by now.
+        let beside = "\(path)/\(file.split(separator: "/").last ?? "")"
+        guard file != beside else { return file }
+        return try fileSystem.exists(beside) ? beside : file
     }
 
     /// The member list, one member a line, sorted as plain strings.
