@@ -17,7 +17,7 @@ package struct DesiredState {
     /// Ids that a new server must not get; a server that comes back is a new one.
     private var usedIDs: Set<Int>
     /// Ids of former members whose files still exist, and the specs of those servers.
-    private let formerIDs: [Int]
+    let formerIDs: [Int]
     let former: [ServerSpec]
     /// The ids of the servers that replace former members, by the id in the spec.
     ///
@@ -275,6 +275,8 @@ package struct DesiredState {
         try checkHostDirectory(new)
         let (meant, standIns) = new.renumbered(like: spec, formerIDs: formerIDs, former: former)
         self.standIns = standIns.ids
+        try checkStandIns(meant)
+        if !new.isCount { usedIDs.formUnion(new.servers.map(\.id)) }
         var result = meant.naming(spec)
         result.ssh = new.ssh ?? spec.ssh
         result.isCount = spec.isCount
