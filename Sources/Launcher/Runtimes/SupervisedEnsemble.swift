@@ -2,6 +2,7 @@ package import Ensembles
 package import Messages
 package import Reconciler
 import ServerHosts
+import ServerProbes
 import Specs
 import SystemCalls
 
@@ -10,6 +11,9 @@ package final class SupervisedEnsemble: SupervisedServers {
     /// The ensemble, with the servers of the last observation.
     package private(set) var ensemble: ManagedEnsemble
 
+    /// The processes of the containers; a look at them costs far less than a question to the engine.
+    private var containers: [Int: Int32] = [:]
+    private var nextInventory = 0.0
     private var nextRenewal = 0.0
     private var lastFailure: Message?
 
@@ -31,12 +35,20 @@ package final class SupervisedEnsemble: SupervisedServers {
 
     package func instances() -> [Int: InstanceState]? {
         guard !ensemble.folder.isGone else { return nil }
-        _ = ensemble.refresh()
+        if !ensemble.refresh(), containers.count == ensemble.spec.servers.count,
+            MonotonicClock.seconds() < nextInventory,
+            containers.values.allSatisfy({ ProcessUsage.of($0) != nil })
+        {
+            return containers.mapValues { _ in .running }
+        }
+        (containers, nextInventory) = ([:], MonotonicClock.seconds() + 15)
         ProcessEnding.reap()
         var states: [Int: InstanceState] = [:]
         for server in ensemble.servers {
+            let pid = ServerProcess(server).pid
+            if ensemble.spec.runtime == .docker { containers[server.server.id] = pid }
             states[server.server.id] =
-                ServerProcess(server).pid != nil
+                pid != nil
                 ? .running
                 : server.isStoppedOnPurpose
                     ? .stopped
