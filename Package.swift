@@ -201,8 +201,8 @@ let package = Package(
             "Launcher/Ensembles",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "Configuration",
-                "EnsemblePlan", "Formats", "Messages", "ServerCore", "ServerHosts", "ServerProbes",
-                "Specs", "Storage", "SystemCalls",
+                "Crypto", "EnsemblePlan", "Formats", "Messages", "ServerCore", "ServerHosts",
+                "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),
         // The runtimes that the reconciler drives
         module(

@@ -77,11 +77,11 @@ private let drivers: [(prefix: String, modules: Set<String>)] = [
     }
 }
 
-@Test func `nothing in the release binary needs Foundation`() {
-    for file in Project.sources {
+@Test func `only the record's files import Foundation`() {
+    for file in Project.sources where !file.path.contains("/Ensembles/Sharing/") {
         for (module, line) in file.imports where module.hasPrefix("Foundation") {
             Issue.record(
-                "\(file.path):\(line): imports \(module), which adds 10 MB; use the standard library, Glibc or NIO"
+                "\(file.path):\(line): imports \(module); use JSONFile, the standard library, SystemCalls or NIO"
             )
         }
     }

@@ -55,7 +55,10 @@ package struct AviaryCommand: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "Back up and recover",
-                subcommands: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self]),
+                subcommands: [
+                    BackupCommand.self, RestoreCommand.self, RecoverCommand.self,
+                    AttachCommand.self,
+                ]),
             CommandGroup(
                 name: "Read data files",
                 subcommands: [HistoryCommand.self, LogCommand.self, SnapshotCommand.self]),

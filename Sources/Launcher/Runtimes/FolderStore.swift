@@ -94,6 +94,7 @@ final class FolderStore: EnsembleStore {
 
     func saveDesired() throws {
         guard !isRecorded else { return }
+        try folder.requireEnoughHosts()
         before = try folder.loadWanted()
         try replaceCredential()
         try folder.saveWanted(desired)
@@ -161,6 +162,8 @@ final class FolderStore: EnsembleStore {
         // Otherwise the change would create an ensemble again, empty, that another command has
         // purged.
         guard !folder.isGone else { throw folder.removal }
+        try lock?.renew()
+        if isRecorded { try folder.requireEnoughHosts() }
         guard try !isRecorded || folder.loadWanted() != nil else {
             throw LauncherError(
                 "another command has given up the change of \(folder.name): "

@@ -34,7 +34,7 @@ final class HostedRuntime: ChangeRuntime {
         // Each connection to a lost host would wait for its timeout.
         let servers =
             known.filter { $0.host.problem == nil }.map(\.server) + store.interim.servers
-            + store.desired.servers
+            + store.desired.servers + known.compactMap(\.atCommittedAddress)
         access = EnsembleAccess(
             try ConnectString(of: servers, in: store.desired), store.credential, of: store.folder)
     }
@@ -141,6 +141,7 @@ final class HostedRuntime: ChangeRuntime {
 
     func restart(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
         var ensemble = try ensemble()
+        try files(of: id)?.requireProgram()
         try ensemble.stop([id.number], restarting: true)
         do {
             if try ensemble.start(id.number) { return .done }
@@ -186,23 +187,29 @@ final class HostedRuntime: ChangeRuntime {
                 try folder.putAside(id.number, version: version)
             }
             do {
-                try files.markRemoved(version: version, in: files.fileSystem)
                 files.host.dismantle([files])
+                try files.markRemoved(version: version, in: files.fileSystem)
                 try files.putAside(version: version)
             } catch {
-                guard files.host.isRemote, let problem = files.host.problem else {
-                    throw error
-                }
                 // If the server must move, its id must not exist on two hosts.
                 guard !store.desired.servers.contains(where: { $0.id == id.number }) else {
                     throw error
                 }
                 // The committed configuration no longer contains the server, so the change need not
-                // wait for its host.
-                store.tell(
-                    "server \(id) has left the ensemble, but its host cannot be reached "
-                        ++ "(\(problem)). Its files are still there, and it may still run: when "
-                        ++ "\(server.host) is back, stop it there and remove \(files.path)")
+                // wait for its host or its disk.
+                if let problem = files.host.problem {
+                    guard files.host.isRemote else { throw error }
+                    try folder.noteLeftover(id.number)
+                    store.tell(
+                        "server \(id) has left the ensemble, but its host cannot be reached "
+                            ++ "(\(problem)). It may still run. When \(server.host) is back, the "
+                            ++ "supervisor stops it; without one, type: \(run: .doctor, "--fix")")
+                } else {
+                    try? files.putAside(version: version)
+                    store.tell(
+                        "server \(id) has left the ensemble, but its disk cannot be written. Its "
+                            ++ "data is no longer needed: \(files.dataDirectory) on \(server.host)")
+                }
             }
         }
         try folder.putAside(id.number, version: version)

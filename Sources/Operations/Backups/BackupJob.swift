@@ -49,6 +49,10 @@ package struct BackupJob {
             try await source.find()
         }
         backup.report = report
+        // Only now is it certain that the folder has no backup of another ensemble.
+        let owner = source.managedFolder
+        try? owner?.copyRecord(into: folder)
+        defer { try? owner?.copyRecord(into: folder) }
         defer {
             // `down` waits for the backup of a spec, and then removes the network itself.
             if let container = backup.container, report == nil { source.tidy(container) }
@@ -76,7 +80,11 @@ package struct BackupJob {
                 "To restore from the stream: unpack it with 'tar -x' in an empty folder, then: "
                     ++ "\(restore("FOLDER"))")
         }
-        if !isSingle { try await backup.run(until: isOver) }
+        guard !isSingle else { return }
+        try await backup.run { time in
+            try? owner?.copyRecord(into: folder)
+            return await isOver(time)
+        }
     }
 
     /// Copies the present data, proves it by a trial restore, and only then gives it to the command.

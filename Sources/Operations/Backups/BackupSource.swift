@@ -78,11 +78,13 @@ package struct BackupSource: Sendable {
     }
 
     /// The name of the ensemble; nil if aviary does not start its servers.
-    var managedName: String? {
+    var managedName: String? { managedFolder?.name }
+
+    var managedFolder: EnsembleFolder? {
         guard config == nil, server == nil, case .managed(let found)? = try? own() else {
             return nil
         }
-        return found.folder.name
+        return found.folder
     }
 
     /// Removes the network of a stopped ensemble: `aviary down` could not while the backup used it.

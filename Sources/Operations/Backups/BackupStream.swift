@@ -1,4 +1,5 @@
 internal import DataHistory
+internal import Ensembles
 package import Storage
 
 /// A backup as one endless tar: a snapshot, and then logs of a moment each.
@@ -36,6 +37,8 @@ package struct BackupStream {
     /// What the ensemble has after the damage comes with the next part.
     package private(set) var damage: Damage?
     private var clients = ClientStream()
+    /// The ensemble's record as it was sent last.
+    private var record: [UInt8]?
 
     /// Where the stream goes on; nil before the first snapshot.
     package var position: KeepRule.Position? {
@@ -71,6 +74,13 @@ package struct BackupStream {
             }
             snapshot = nil
             return piece + TarHeader.padding(after: sending.size)
+        }
+        let name = EnsembleFolder.sealedName
+        if log != nil, let new = try? AtomicFile.read("\(path)/\(name)", in: fileSystem),
+            new != record
+        {
+            record = new
+            return entry(name, new, now)
         }
         if var follower = log, damage == nil {
             let entries: [LogEntry]

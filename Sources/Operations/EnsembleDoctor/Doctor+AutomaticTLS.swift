@@ -1,5 +1,6 @@
 // The findings about the key `tls`.
 
+import AviaryRecords
 import EnsemblePlan
 package import Ensembles
 import Messages
@@ -9,7 +10,19 @@ import SystemCalls
 
 extension Doctor {
     static func automaticTLS(of ensemble: ManagedEnsemble) -> [Finding] {
-        renewals(of: ensemble) + plainPorts(of: ensemble)
+        renewals(of: ensemble) + applications(of: ensemble) + plainPorts(of: ensemble)
+    }
+
+    private static func applications(of ensemble: ManagedEnsemble) -> [Finding] {
+        guard ensemble.spec.hasOwnCA else { return [] }
+        let now = Int64(WallClock.seconds())
+        return CertificateKeeper(ensemble.folder).issued.filter { $0.isDue(now: now) }.map {
+            let date = CalendarDate.parts(milliseconds: $0.end * 1000).date
+            return Finding(
+                "application-certificate-ending", .warning,
+                "the certificate of \($0.name) \($0.end < now ? "expired" : "expires") on \(date)",
+                remedy: "\(run: .tlsClient, $0.name)   # if it is gone, add --forget")
+        }
     }
 
     /// Returns what the launcher must do about its own certificates.
@@ -25,6 +38,9 @@ extension Doctor {
                         "copy that file back. Or shut out all applications with a new CA: ",
                     remedy: "\(run: .tlsReplaceCA)")
             ]
+        }
+        do { try CertificateKeeper(ensemble.folder).requireRightClock(for: record) } catch {
+            return [Finding("clock-wrong", .error, error.description, remedy: "date -u")]
         }
         var findings: [Finding] = []
         let due = holders.filter { $0.state == .outdated }

@@ -14,12 +14,15 @@ extension Doctor {
     package static func examine(_ ensemble: ManagedEnsemble, in home: EnsembleHome) throws
         -> [Finding]
     {
+        if let finding = refusedRecord(of: ensemble.folder) { return [finding] }
         var facts = try DoctorVisit(ensemble).facts()
-        let backup = ensemble.folder.backupReport.map { examine($0, in: ensemble.folder) }
+        let backup = ensemble.folder.backupReport.map {
+            ensemble.folder.supervisorElsewhere == nil ? examine($0, in: ensemble.folder) : []
+        }
         if backup == nil { facts.findBackups(of: ensemble.folder, in: home) }
         facts.readCertificates(of: ensemble)
         return automaticTLS(of: ensemble) + shadowedPorts(of: ensemble) + examine(facts)
-            + supervision(of: ensemble)
+            + supervision(of: ensemble) + leftovers(of: ensemble.folder)
             + (backup ?? [])
     }
 
@@ -48,7 +51,7 @@ extension Doctor {
         var visit = SpecVisit(spec, file: file, home: home, binary: binary)
         var facts = try await visit.facts()
         facts.readCertificates(of: spec)
-        return examine(facts) + zones(of: spec)
+        return examine(facts) + zones(of: spec) + unknownSpares(of: spec)
     }
 
     /// Returns the warnings about the certificates of servers on this machine, and whether one between

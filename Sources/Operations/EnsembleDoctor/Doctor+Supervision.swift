@@ -2,14 +2,26 @@
 
 import Ensembles
 import Messages
+import ServerProbes
 import Specs
 import Supervision
 
 extension Doctor {
     static func supervision(of ensemble: ManagedEnsemble) -> [Finding] {
-        var findings = zones(of: ensemble.spec)
+        var findings = zones(of: ensemble.spec) + unknownSpares(of: ensemble.spec)
+        if ensemble.spec.repair?.spares.isEmpty == false,
+            let desired = try? DesiredState(ensemble.folder),
+            desired.spec.servers.allSatisfy({ desired.spares(for: $0.id).isEmpty })
+        {
+            findings.append(
+                Finding(
+                    "spares-used-up", .warning,
+                    "no spare host is left, so a lost host is not replaced",
+                    preparation: "add one to the spec, then: ", remedy: "\(run: .apply, "SPEC")"))
+        }
         let state = SupervisorState(ensemble.folder)
-        if ensemble.spec.isSupervised, state.pid == nil, !ensemble.isStopped {
+        if ensemble.spec.isSupervised, state.pid == nil, state.elsewhere == nil, !ensemble.isStopped
+        {
             findings.append(
                 Finding(
                     "supervisor-stopped", .warning,
@@ -24,6 +36,15 @@ extension Doctor {
                 ))
         }
         return findings
+    }
+
+    static func unknownSpares(of spec: EnsembleSpec) -> [Finding] {
+        (spec.repair?.spares ?? []).filter { Probe.names(of: $0.host) == nil }.map {
+            Finding(
+                "spare-unknown", .warning,
+                "the spare host \($0.host) does not resolve on this machine",
+                remedy: "getent hosts \($0.host)   # correct DNS, or the host in the spec")
+        }
     }
 
     static func zones(of spec: EnsembleSpec) -> [Finding] {

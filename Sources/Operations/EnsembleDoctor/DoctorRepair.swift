@@ -34,6 +34,7 @@ extension ManagedEnsemble {
                 try server.fileSystem.makeDirectory(path)
             }
         case .start(let id): _ = try start(id)
+        case .removeLeftovers: try folder.removeLeftoversUnderLock { _ in }
         case .renewCertificates: try CertificateKeeper(folder).renew()
         case .resume(let id):
             guard let server = servers.first(where: { $0.server.id == id }) else { return }
@@ -53,6 +54,7 @@ extension Finding.Repair {
         case .writeMyID(let id): "write the myid file of server \(id)"
         case .makeDirectory(let path): "create \(path)"
         case .start(let id): "start server \(id)"
+        case .removeLeftovers: "stop the former servers"
         case .renewCertificates: "renew the certificates"
         case .resume(let id): "resume server \(id)"
         case .makePrivate(let path): "make \(path) unreadable to other users"

@@ -27,6 +27,8 @@ package struct Finding: Equatable, Sendable {
         case makePrivate(String)
         /// Issue the certificates of `tls: auto` that are due.
         case renewCertificates
+        /// Stop former servers whose hosts are back.
+        case removeLeftovers
     }
 
     /// A word for programs, such as `myid-missing`.

@@ -53,7 +53,7 @@ final class MemberWatch {
         seen.excused = Set(
             missing.filter { folder.hold(of: $0) != nil } + ensemble.serving(among: missing))
         (seen.isLocked, seen.openGoal, seen.ledger) = (
-            ensemble.isChanging, try openGoal(), folder.repairLedger
+            ensemble.isChangingHere, try openGoal(), folder.repairLedger
         )
         return seen
     }

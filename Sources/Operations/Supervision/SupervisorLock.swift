@@ -35,7 +35,7 @@ final class SupervisorLock {
 }
 
 extension EnsembleFolder {
-    fileprivate var supervisorLockPath: String { path + "/supervisor.lock" }
+    fileprivate var supervisorLockPath: String { "\(path)/\(Self.supervisorLockName)" }
     /// The output of the supervisor in the background.
     package var supervisorLogPath: String { path + "/supervisor.log" }
 

@@ -9,7 +9,11 @@ import SystemCalls
 ///
 /// One supervisor is active, and further ones wait for its lock.
 package final class SupervisorRun {
-    package enum PassResult { case active, standby, allStopped, removed }
+    package enum PassResult: Equatable {
+        case active, standby, allStopped, removed
+        /// This is the supervisor of its machine, and may not act for this reason.
+        case waiting(Message)
+    }
 
     private let servers: SupervisedEnsemble
     private let restarts: Supervisor
@@ -17,6 +21,8 @@ package final class SupervisorRun {
     private let isBackground: Bool
     private let tell: @Sendable (Message) -> Void
     private var lock: SupervisorLock?
+    private var lease: HostLock?
+    private var nextCleanup = 0.0
     private var members: Task<Void, Never>?
 
     /// The ensemble, with the servers of the last pass.
@@ -49,18 +55,52 @@ package final class SupervisorRun {
             return servers.instances()?.values.allSatisfy { $0 == .stopped } == true
                 ? .allStopped : .standby
         }
+        if let reason = obstacle() {
+            await endMembers()
+            lease = nil
+            backup.stop()
+            return .waiting(reason)
+        }
         if members == nil { upgradeBackup() }
         members = members ?? watchMembers()
         switch await restarts.pass() {
         case .again: break
-        case .allStopped: return .allStopped
+        case .allStopped:
+            // 'down' on another machine cannot end the backup.
+            if lease != nil { backup.stop() }
+            return .allStopped
         case .removed: return .removed
         }
         // A change renews certificates itself, and 'down' ends the backup.
         guard !servers.isChanging else { return .active }
         servers.renewCertificates(tell: tell)
         backup.tend(tell: tell)
+        if MonotonicClock.seconds() >= nextCleanup {
+            try? ensemble.folder.removeLeftovers(tell: tell)
+            nextCleanup = MonotonicClock.seconds() + 5
+        }
         return .active
+    }
+
+    /// Follows the record, and keeps the lease on the hosts; returns why this supervisor may not act.
+    private func obstacle() -> Message? {
+        let folder = ensemble.folder
+        guard ensemble.spec.runtime == .ssh else { return nil }
+        do {
+            try folder.synchronize()
+            if lease?.renew() == false { lease = nil }
+            if lease == nil { try folder.requireEnoughHosts() }
+            lease =
+                try lease
+                ?? HostLock(EnsembleFolder.supervisorLockName, of: folder, for: "supervise")
+        } catch let holder as HostLock.Holder {
+            return Message("the supervisor of \(holder.name) is active. This one stands by")
+        } catch {
+            // The backup must go on, and each action checks the record itself.
+            if lease == nil { return LauncherError(describing: error).message }
+        }
+        guard folder.isGoneFromHosts else { return nil }
+        return Message("no host has files of \(folder.name), so no server is started")
     }
 
     /// Gives the backup the installed program, if this is the active supervisor.
@@ -82,8 +122,13 @@ package final class SupervisorRun {
 
     /// Ends the supervision; a repair stops after its present step, and the next supervisor continues it.
     package func end() async {
+        await endMembers()
+        (lease, lock) = (nil, nil)
+    }
+
+    private func endMembers() async {
         members?.cancel()
         await members?.value
-        (members, lock) = (nil, nil)
+        members = nil
     }
 }

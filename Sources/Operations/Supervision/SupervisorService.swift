@@ -15,6 +15,8 @@ package struct SupervisorService {
     }
 
     package var name: String { "aviary-supervisor-\(folder.name).service" }
+    /// The optional file with variables for the supervisor and the backup's command.
+    package var environmentFile: String { "/etc/default/aviary-supervisor-\(folder.name)" }
     private var file: String { "/etc/systemd/system/" + name }
     private var mark: String { "# The supervisor of \(JSONValue.string(folder.path).text)" }
 
@@ -29,12 +31,13 @@ package struct SupervisorService {
             \(mark)
             [Unit]
             Description=Supervisor of the ZooKeeper ensemble \(folder.name)
-            After=network-online.target docker.service
+            After=network-online.target time-sync.target docker.service
             Wants=network-online.target
             RequiresMountsFor=\(SystemdText.quoted(folder.path))
 
             [Service]
             User=\(FileStatus(folder.path)?.owner ?? 0)
+            EnvironmentFile=-\(environmentFile.replacing("%", with: "%%"))
             ExecStart=\(words.joined(separator: " "))
             Restart=always
             RestartSec=2

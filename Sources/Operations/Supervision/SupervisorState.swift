@@ -9,26 +9,30 @@ import SystemCalls
 /// Whether a supervisor runs, what it has done last, and why its repairs have stopped.
 package struct SupervisorState: Sendable {
     package let pid: Int32?
+    /// Who runs the active supervisor, if that is on another machine.
+    package let elsewhere: String?
     /// The time and the text of the last event.
     private let last: JSONValue?
     package let repairFailure: String?
 
     package init(_ folder: EnsembleFolder) {
-        pid = folder.supervisor?.pid
+        (pid, elsewhere) = (folder.supervisor?.pid, folder.supervisorElsewhere)
         last = LauncherFile.firstLine(folder.eventPath).flatMap { JSONValue(parsing: $0) }
         repairFailure = folder.repairLedger.failure
     }
 
     package var json: JSONValue {
         .fields([
-            "running": .bool(pid != nil), "pid": JSONValue(pid.map { Int($0) }),
-            "last": last ?? .null,
+            "running": .bool(pid != nil || elsewhere != nil), "pid": JSONValue(pid.map { Int($0) }),
+            "last": last ?? .null, "elsewhere": JSONValue(elsewhere),
             "repairsStopped": JSONValue(repairFailure),
         ])
     }
 
     /// The lines for `status`.
     package var lines: [Message] {
+        let standby = pid == nil ? "" : ". The one on this machine stands by"
+        let other = elsewhere.map { Message("The supervisor runs as \($0)\(standby)") }
         let state: Message =
             pid.map { "The supervisor runs (process \($0))" }
             ?? "No supervisor runs. To start one: \(run: .supervise, "--detach")"
@@ -39,7 +43,7 @@ package struct SupervisorState: Sendable {
             ("Repairs have stopped: \($0)" as Message).followed(
                 by: "To allow them again: \(run: .supervise, "--clear")")
         }
-        return [state, event, failure].compactMap { $0 }
+        return [other ?? state, event, failure].compactMap { $0 }
     }
 
     /// The present time, as ISO 8601.
@@ -67,7 +71,12 @@ extension EnsembleFolder {
         ledger.attempts = (json?["attempts"]?.elements ?? []).compactMap {
             $0.integer.map(Double.init)
         }
-        ledger.goal = json?["goal"]?.string
+        // Another machine, with another login, can have begun the repair.
+        let wanted = (try? loadWanted()).map { EnsembleRecord.text(of: $0) } ?? ""
+        ledger.goal = json?["goal"]?.string.map {
+            EnsembleRecord.text($0, login: []) == EnsembleRecord.text(wanted, login: [])
+                ? wanted : $0
+        }
         ledger.failure = json == nil ? "\(ledgerPath) cannot be read" : json?["failure"]?.string
         return ledger
     }
@@ -79,6 +88,7 @@ extension EnsembleFolder {
             "failure": JSONValue(ledger.failure),
         ])
         try LauncherFile.write(json.text + "\n", to: ledgerPath)
+        share()
     }
 
     /// Lets the supervisor give up its open repair after the present step, and begin no other one.

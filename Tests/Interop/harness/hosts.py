@@ -59,6 +59,11 @@ class Hosts:
     def address(self, number):
         return f"{self.network}.{number}"
 
+    @property
+    def login(self):
+        """The key `ssh` of a spec."""
+        return {"user": "root", "identity": str(self.key), "options": ["StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null", "LogLevel=ERROR"]}
+
     def add(self, number):
         name, pair, address = f"{self.mark}n{number}", f"{self.mark}v{number}", self.address(number)
         self.all[number] = name
@@ -105,6 +110,13 @@ class Hosts:
         self.processes[number] = subprocess.Popen(
             ["ip", "netns", "exec", self.all[number], "unshare", "-m", "sh", "-c", script], stdout=log, stderr=log)
         eventually(lambda: run("ip", "netns", "exec", self.all[number], "ss", "-ltn", "sport = :22").count("LISTEN"), 25, "sshd")
+
+    def boot(self, number):
+        """Starts a crashed host with its server, as a systemd unit would."""
+        [server] = [f"/var/lib/aviary/{each.parent.relative_to(self.state(number))}" for each in self.state(number).glob("*/*/zoo.cfg")]
+        program = f"/var/lib/aviary/bin/{next(self.state(number).glob('bin/aviary-*')).name}"
+        self.start(number, f"rm {server}/server.pid", f"AVIARY_PID_FILE={server}/server.pid setsid -f {program} server {server}/zoo.cfg",
+                   f"until [ -s {server}/server.pid ]; do sleep 0.1; done")
 
     def set_environment(self, number, variables):
         """Sets the environment of everything that ssh starts on the host from now on."""

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -37,6 +38,15 @@ class Launcher:
     def begin(self, *words):
         return subprocess.Popen([places.aviary_binary(), *map(str, words)], env=self.environment, text=True,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+
+    def switch_off(self, servers=True):
+        """Kills what runs from this home, as the loss of its machine would."""
+        home = re.escape(str(self.folder / "home"))
+        for pattern in [f"--dir {home}$", f"{home}/"][:1 + servers]:
+            eventually(lambda pattern=pattern: subprocess.run(["pkill", "-KILL", "-f", "--", pattern]).returncode, 20, "the end of its processes")
+
+    def copy_to(self, other):
+        shutil.copytree(self.folder / "home", other.folder / "home", ignore=shutil.ignore_patterns("*.tmp"))
 
     def status(self):
         _, out, err = self("status", "--json")

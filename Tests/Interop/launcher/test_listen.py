@@ -4,6 +4,7 @@ import socket
 
 import pytest
 from harness import places
+from harness.launcher import Launcher
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(120)]
 
@@ -86,3 +87,17 @@ def test_check_finds_what_stops_an_existing_ensemble_and_nothing_else(aviary, tm
     spec.write_text(f"ensemble: else\nports: {free_base()}\nservers: 1\nlisten: 192.0.2.7\n")
     code, out, _ = aviary("check", str(spec))
     assert code == 1 and "192.0.2.7" in out, out
+
+
+def test_a_running_ensemble_moves_from_address_to_address(kazoo, tmp_path):
+    launcher, spec = Launcher(tmp_path), tmp_path / "orders.yaml"
+    spec.write_text("servers: 3\nlisten: 127.0.0.1\n")
+    try:
+        launcher.do("up", spec, "--detach")
+        for address, dialed in (("127.0.0.2", "127.0.0.2"), ("127.0.0.3", "127.0.0.3"), ("0.0.0.0", "127.0.0.4")):
+            spec.write_text(f"servers: 3\nlisten: {address}\n")
+            launcher.do("apply", spec)
+            for row in launcher.ready()["servers"]:
+                kazoo(f"{dialed}:{row['client'].rpartition(':')[2]}").create("/n", sequence=True)
+    finally:
+        launcher("down", "--purge")

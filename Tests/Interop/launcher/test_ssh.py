@@ -28,7 +28,7 @@ def test_an_ensemble_on_several_hosts_can_be_started_changed_and_stopped(machine
     # Each server runs on its own host, and only its own files are there.
     for number in (1, 2, 3):
         assert len(machines.processes_of(number)) == 1
-        assert sorted(each.name for each in (machines.state(number) / "orders").iterdir()) == [str(number)]
+        assert sorted(each.name for each in (machines.state(number) / "orders").iterdir()) == [str(number), "record"]
     client = kazoo(up["connect"])
     client.create("/kept", b"all the while")
     assert all(row["pid"] and row["residentBytes"] for row in rows(launcher).values())

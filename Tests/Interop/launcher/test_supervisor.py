@@ -143,7 +143,8 @@ def test_a_spare_replaces_a_host_only_if_the_leader_has_lost_it(machines, launch
         print(f"\nreplaced {done - lost - 40:.1f} s after the waiting time")
     finally:
         machines.mend(1)
-    assert set(Launcher(tmp_path).servers()) == {2, 3, 4} and list(machines.state(1).glob("orders/1/data/version-2/log.*"))
+    assert set(Launcher(tmp_path).servers()) == {2, 3, 4}
+    eventually(lambda: list(machines.state(1).glob("orders/removed/1-*/data/version-2/log.*")) and not machines.processes_of(1), 60, "the clean-up")
     load.go_on("the repair", Launcher(tmp_path))
     load.end(Launcher(tmp_path))
     assert "no changes" in launcher("plan", path)

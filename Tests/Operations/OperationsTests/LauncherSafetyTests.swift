@@ -86,7 +86,7 @@ private func mode(_ path: String) throws -> Int {
     try withFolder { folder throws in
         try folder.exclusively(for: "down") {}
         try folder.exclusively(for: "start") {}
-        #expect(!ChangeLock.isHeld(folder))
+        #expect(!FolderLock.isHeld(folder))
     }
 }
 

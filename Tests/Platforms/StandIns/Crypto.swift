@@ -1,6 +1,8 @@
 // swift-format-ignore-file
 // The part of CryptoKit that Aviary uses. Arrays stand for `Data` and `DataProtocol`.
 
+import Foundation
+
 public protocol Digest: Sequence, Hashable, Sendable where Element == UInt8 {}
 public struct AnyDigest: Digest { public func makeIterator() -> Array<UInt8>.Iterator {} }
 public protocol HashFunction { associatedtype Digest: Crypto.Digest = AnyDigest }
@@ -22,6 +24,14 @@ public struct SymmetricKey: Sendable { public init(data: [UInt8]) {} }
 public struct HMAC<H: HashFunction> {
     public static func authenticationCode(for data: [UInt8], using key: SymmetricKey) -> AnyDigest {}
     public static func isValidAuthenticationCode(_ code: [UInt8], authenticating data: [UInt8], using key: SymmetricKey) -> Bool {}
+}
+public enum ChaChaPoly {
+    public struct SealedBox {
+        public let combined: Data
+        public init(combined: Data) throws {}
+    }
+    public static func seal(_ message: Data, using key: SymmetricKey, authenticating: Data) throws -> SealedBox {}
+    public static func open(_ box: SealedBox, using key: SymmetricKey, authenticating: Data) throws -> Data {}
 }
 public enum P256 {
     public enum Signing {

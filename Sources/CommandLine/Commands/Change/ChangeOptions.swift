@@ -95,6 +95,7 @@ struct ChangeOptions: ParsableArguments {
         let folder = ensemble.place.home.folder(source.name)
         // A change that stops half way can have given the servers certificates to renew.
         defer { if source.isLocal { folder.noteOrAdjustSupervisor() } }
+        defer { if source.isLocal { folder.noteNewRecord() } }
         let clients = source.clients
         source.noteLostAddresses()
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }

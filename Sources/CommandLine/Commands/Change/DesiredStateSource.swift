@@ -59,7 +59,8 @@ struct DesiredStateSource {
     /// last step.
     init(_ path: String?, _ options: ChangeOptions, isExclusive: Bool = false) throws {
         func lock(_ folder: EnsembleFolder) throws -> HeldChangeLock? {
-            isExclusive ? try HeldChangeLock(folder) : nil
+            folder.catchUp()
+            return isExclusive ? try HeldChangeLock(folder) : nil
         }
         guard let path else {
             let folder = try options.find()
@@ -106,6 +107,7 @@ struct DesiredStateSource {
             let folder = try home.find(options.ensemble.name ?? spec.name, namedIn: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
+            if isExclusive { try folder.correctLogin(from: spec) }
             let lock = try lock(folder)
             var desired = try DesiredState(folder)
             try desired.adopt(spec)

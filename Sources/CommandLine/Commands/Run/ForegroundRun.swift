@@ -21,7 +21,7 @@ struct ForegroundRun {
             // does.
             guard Program.isRead() else { break }
             switch await supervisor.pass() {
-            case .active, .standby: break
+            case .active, .standby, .waiting: break
             case .allStopped: return Program.note("all servers were stopped by another command")
             case .removed:
                 return Program.note("\(ensemble.folder.name) was removed by another command")

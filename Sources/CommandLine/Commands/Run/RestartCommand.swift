@@ -1,5 +1,6 @@
 import ArgumentParser
 import Messages
+import ServerHosts
 
 /// The subcommand `aviary restart ID…`.
 struct RestartCommand: ParsableCommand {
@@ -18,6 +19,9 @@ struct RestartCommand: ParsableCommand {
             ensemble.announceLoss(servers.ids)
             try ensemble.exclusively(for: "restart") { ensemble in
                 try ensemble.checkIDs(servers.ids)
+                for each in ensemble.servers where servers.ids.contains(each.server.id) {
+                    try each.requireProgram()
+                }
                 for id in servers.ids {
                     _ = try ensemble.stopShowingProgress([id], interruption)
                     guard try ensemble.start(id) else {

@@ -47,6 +47,11 @@ struct SuperviseCommand: AsyncParsableCommand {
             case .install:
                 try service.install()
                 Program.show("\(service.name) runs, and starts at each boot")
+                if found.spec.backup?.command != nil || found.spec.runtime == .docker {
+                    Program.note(
+                        "It does not have the variables of this shell. Write those that it needs "
+                            + "into \(service.environmentFile)")
+                }
             case .uninstall:
                 try service.uninstall()
                 Program.show(
@@ -85,6 +90,7 @@ struct SuperviseCommand: AsyncParsableCommand {
             case _ where result == last: break
             case .standby:
                 say("another supervisor is active. This one takes over when that one ends")
+            case .waiting(let reason): say(reason)
             case .allStopped: say("all servers of \(found.folder.name) were stopped, and stay so")
             case .active: say("supervising \(found.folder.name)")
             }
@@ -113,6 +119,11 @@ extension EnsembleFolder {
         throw LauncherError("\(open.text). Type: \(open.remedy)" as Message)
     }
 
+    /// Gives the ensemble its record if it has none, for a command whose own result must stay.
+    func noteNewRecord() {
+        if let note = try? beginRecord() { Program.note(note) }
+    }
+
     /// Does what `adjustSupervisor` does, for a command whose own result must stay.
     func noteOrAdjustSupervisor() {
         do { try adjustSupervisor() } catch {
@@ -124,7 +135,7 @@ extension EnsembleFolder {
     func adjustSupervisor() throws {
         guard let spec = try load() else { return }
         if spec.supervise == false { stopSupervisor() }
-        guard spec.isSupervised, supervisor == nil,
+        guard spec.isSupervised, supervisor == nil, supervisorElsewhere == nil,
             !ManagedEnsemble(checking: spec, in: self).isStopped
         else { return }
         let pid = try startSupervisor(binary: Program.path)

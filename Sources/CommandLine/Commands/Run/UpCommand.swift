@@ -112,7 +112,7 @@ struct UpCommand: AsyncParsableCommand {
             try makeCurrent(chosen.folder.name)
             CommandHints.concern(folder.name, in: ensemble.place.home)
             if detach { try folder.adjustSupervisor() }
-            let isAlone = detach && folder.supervisor == nil
+            let isAlone = detach && folder.supervisor == nil && folder.supervisorElsewhere == nil
             if chosen.spec.hasOwnCA { TLSCommand.introduce(folder, isUnsupervised: isAlone) }
             if isAlone {
                 let what =
@@ -147,6 +147,7 @@ struct UpCommand: AsyncParsableCommand {
             Program.note("starting with the changes of the spec: \(taken.text)")
         }
         if chosen.resumption != nil { folder.noteOpenRestore() }
+        defer { folder.noteNewRecord() }
         let started = try chosen.start()
         try CertificateKeeper(folder) { Program.note($0) }.renew()
         if let spec { try folder.rememberSpecFile(Files.absolute(spec)) }
@@ -250,6 +251,7 @@ struct UpCommand: AsyncParsableCommand {
             if let problem = SpecVisit.problemOfHosts(spec) {
                 throw LauncherError(.wrong, problem)
             }
+            try folder.claimHosts(of: spec, file: self.spec.map(ShellWord.quoted) ?? "SPEC")
             if let count, count % 2 == 0 { Program.note(EnsembleSpec.costOfEven(count)) }
             spec = spec.closedByDefault()
         }

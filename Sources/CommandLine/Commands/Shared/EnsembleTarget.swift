@@ -101,6 +101,7 @@ enum EnsembleTarget {
                 "this command needs an ensemble that aviary has started, by its name or spec. "
                     ++ "'\(run: .ls)' lists them")
         }
+        folder.catchUp()
         guard let spec = try folder.load() else {
             throw LauncherError(
                 .unreachable,
@@ -108,5 +109,14 @@ enum EnsembleTarget {
                     ++ "'\(run: .ls)' lists all ensembles")
         }
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)
+    }
+}
+
+extension EnsembleFolder {
+    /// Brings the folder up to date for a command that only looks; one that changes takes the lock.
+    func catchUp() {
+        do {
+            if let note = try synchronize() { Program.note(note) }
+        } catch { Program.note("warning: " ++ LauncherError(describing: error).message) }
     }
 }

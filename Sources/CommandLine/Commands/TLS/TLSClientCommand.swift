@@ -23,6 +23,9 @@ struct TLSClientCommand: ParsableCommand {
         transform: TLSClientCommand.seconds)
     var lifetime = TLSSpec.usualLifetime
 
+    @Flag(name: .long, help: "Take an application that is gone off the list. This revokes nothing.")
+    var forget = false
+
     @OptionGroup var options: TLSCommand.Options
 
     @Sendable static func seconds(_ text: String) throws -> Int {
@@ -43,13 +46,17 @@ struct TLSClientCommand: ParsableCommand {
     func run() throws {
         try Program.run {
             let found = try options.find()
-            guard let record = try found.folder.loadAuthority() else {
-                throw found.folder.lostAuthority
+            let keeper = CertificateKeeper(found.folder)
+            guard !forget else {
+                try keeper.forget(client: name)
+                return options.output.show(
+                    .fields(["name": .string(name)]),
+                    "aviary no longer warns about \(name). Its certificate stays valid until it expires"
+                )
             }
-            let (folder, now) = (Files.absolute(out ?? name + "-tls"), Int64(WallClock.seconds()))
-            let own = try record.newest.issue(client: name, lifetime: Int64(lifetime), now: now)
-            try ClientBundle.write(own, trusted: record.trusted, to: folder)
-            show(folder, found.spec.connectString, end: TLSCommand.time(now + Int64(lifetime)))
+            let folder = Files.absolute(out ?? name + "-tls")
+            let issued = try keeper.issue(client: name, lifetime: Int64(lifetime), to: folder)
+            show(folder, found.spec.connectString, end: TLSCommand.time(issued.end))
         }
     }
 

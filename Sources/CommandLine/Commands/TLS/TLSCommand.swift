@@ -50,7 +50,8 @@ struct TLSCommand: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "status", abstract: "Show the certificates of the servers and of the CA.")
+            commandName: "status",
+            abstract: "Show the certificates of the servers, the applications and the CA.")
 
         @OptionGroup var options: Options
 
@@ -91,6 +92,9 @@ struct TLSCommand: ParsableCommand {
             help: "End the old CA: applications with old files cannot connect any more.")
         var finish = false
 
+        @Flag(name: .long, help: "With --finish: refuse if an application has no new files yet.")
+        var ifAllRenewed = false
+
         @OptionGroup var options: Options
         @OptionGroup var wait: Wait
 
@@ -103,10 +107,23 @@ struct TLSCommand: ParsableCommand {
                         "No replacement is open, so the CA stays. To begin one: \(run: .tlsReplaceCA)"
                     )
                 }
+                if finish { try nameOldApplications(of: folder) }
                 try keeper.replaceAuthority(finishing: finish)
                 try keeper.settle(seconds: wait.timeout)
                 try show(folder, options.output)
             }
+        }
+
+        private func nameOldApplications(of folder: EnsembleFolder) throws {
+            guard let newest = try folder.loadAuthority()?.newest else { return }
+            let old = CertificateKeeper(folder).issued.filter { !$0.isSigned(by: newest) }.map(
+                \.name)
+            guard let first = old.first else { return }
+            let text: Message =
+                "these applications have only files of the old CA, and cannot reconnect without it: "
+                ++ "\(old.joined(separator: ", ")). For new files: \(run: .tlsClient, first)"
+            if ifAllRenewed { throw LauncherError(text) }
+            Program.note("warning: " ++ text)
         }
     }
 
@@ -131,13 +148,25 @@ struct TLSCommand: ParsableCommand {
                 "names": .list(holder.order.hosts.map { .string($0) }),
             ])
         }
+        let issued = CertificateKeeper(folder).issued
+        let applications = issued.map {
+            "The certificate of \($0.name) expires at \(time($0.end))"
+                + ($0.isSigned(by: record.newest) ? "" : ", or with the old CA")
+        }
+        let fields = issued.map {
+            JSONValue.fields([
+                "name": .string($0.name), "expires": .string(time($0.end)),
+                "oldCA": .bool(!$0.isSigned(by: record.newest)),
+            ])
+        }
         let last =
             "The CA expires at \(authorityEnd.map(time) ?? "-"). Its key is in \(folder.authorityPath)"
         output.show(
             .fields([
                 "ensemble": .string(folder.name), "caExpires": JSONValue(authorityEnd.map(time)),
                 "replacing": .bool(record.phase != .single), "servers": .list(rows),
-            ]), (table.lines(width: nil) + ["", last]).joined(separator: "\n"))
+                "applications": .list(fields),
+            ]), (table.lines(width: nil) + [""] + applications + [last]).joined(separator: "\n"))
         guard record.phase != .single else { return }
         Program.note(
             "The CA is being replaced. Give each application new files: \(run: .tlsClient, "NAME"). "

@@ -37,6 +37,7 @@ package struct EnsembleFolder: Sendable {
     private func save(_ spec: EnsembleSpec, to file: String) throws(StorageError) {
         try makeDirectory()
         try LauncherFile.write(EnsembleRecord.text(of: spec), to: file)
+        share()
     }
 
     /// Creates the folder, and lets only its owner read it: it contains passwords.

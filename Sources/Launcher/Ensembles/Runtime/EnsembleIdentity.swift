@@ -71,6 +71,7 @@ extension EnsembleFolder {
     package func prepareNextIdentity(noting note: String) throws(StorageError) -> String {
         let next = nextIdentity ?? newIdentity
         try LauncherFile.write("\(next)\n\(note)\n", to: nextIdentityPath)
+        share()
         return next
     }
 
@@ -116,7 +117,9 @@ extension EnsembleFolder {
 
     /// Records that the ensemble has a leader, or had one.
     package func markBegun() throws(StorageError) {
-        if !hasBegun, !isGone { try LauncherFile.write("", to: begunPath) }
+        guard !hasBegun, !isGone else { return }
+        try LauncherFile.write("", to: begunPath)
+        share()
     }
 
     /// Returns the keys of zoo.cfg that every server is given, before those of the spec.

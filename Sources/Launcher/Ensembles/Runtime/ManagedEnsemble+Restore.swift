@@ -52,6 +52,7 @@ extension ManagedEnsemble {
         try folder.noteCopies()
         try HistorySwitch.prepare(whole.switches, write)
         try whole.begin(keepingFormerAs: name)
+        folder.share()
         try whole.complete()
         try whole.end()
         try folder.forgetCopies()

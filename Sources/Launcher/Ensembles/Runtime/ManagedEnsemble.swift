@@ -87,7 +87,12 @@ package struct ManagedEnsemble {
 
     /// Whether another command changes the members or restarts them one by one; that command takes care
     /// of them.
-    package var isChanging: Bool { ChangeLock.isHeld(folder) }
+    package var isChanging: Bool {
+        isChangingHere || HostLock.holder(of: "change.lock", in: folder) != nil
+    }
+
+    /// The same for the commands of this machine; no host can delay the answer.
+    package var isChangingHere: Bool { FolderLock.isHeld(folder) }
 
     /// Reads the spec that a change has saved; returns whether it is different.
     package mutating func refresh() -> Bool {
@@ -102,7 +107,9 @@ package struct ManagedEnsemble {
         let now = MonotonicClock.seconds()
         var status = EnsembleStatus(
             name: folder.name, servers: ServerStatus.ask(servers), time: now)
-        status.backup = folder.backupReport
+        if spec.backup != nil, folder.supervisorElsewhere == nil {
+            status.backup = folder.backupReport
+        }
         // During a restore, a server can be without data for a moment.
         if status.leader == nil, folder.hasBegun, !folder.hasOpenRestore {
             status.withoutData = zip(servers, status.servers)
@@ -340,7 +347,7 @@ package struct ManagedEnsemble {
 
 extension ServerFolder {
     /// Whether the server has neither a snapshot nor a log.
-    fileprivate var hasNoData: Bool {
+    package var hasNoData: Bool {
         [dataDirectory, server.dataLogDir ?? dataDirectory].allSatisfy { directory in
             let path = directory + "/version-2"
             if (try? fileSystem.exists(path)) == false { return true }

@@ -3,7 +3,7 @@ import SystemCalls
 
 /// What a person has done to a server, so that a supervisor leaves it alone.
 ///
-/// The launcher's machine keeps this, because the server's host may be off, or get another disk.
+/// The record keeps this, because the server's host may be off, or get another disk.
 package enum ServerHold: String, Sendable { case stopped, paused }
 
 extension EnsembleFolder {
@@ -12,6 +12,8 @@ extension EnsembleFolder {
     }
 
     package func setHold(_ hold: ServerHold?, _ id: Int) {
+        guard hold != self.hold(of: id) else { return }
+        defer { share() }
         guard let hold else {
             try? Files.removeFile("\(path)/held-\(id)")
             return

@@ -88,7 +88,7 @@ package struct AuthorityRecord: Equatable, Sendable {
 }
 
 extension EnsembleFolder {
-    /// The file with the keys of the CAs; no server gets it.
+    /// The file with the keys of the CAs; hosts get it only sealed.
     package var authorityPath: String { path + "/tls/ca.json" }
     /// The folder with the certificate by which backups follow the servers.
     package var backupTLSPath: String { path + "/tls/backup" }
@@ -110,6 +110,7 @@ extension EnsembleFolder {
     func save(_ record: AuthorityRecord) throws {
         try LauncherFile.makeDirectory(path + "/tls", in: POSIXFileSystem())
         try LauncherFile.write(record.text, to: authorityPath)
+        share()
     }
 
     package var lostAuthority: LauncherError {

@@ -11,14 +11,14 @@ import SystemCalls
 ///
 /// Several commands may do this at the same time. Each pass holds a lock, and reads all files anew.
 package struct CertificateKeeper {
-    private let folder: EnsembleFolder
+    let folder: EnsembleFolder
     private let tell: (Message) -> Void
 
     package init(_ folder: EnsembleFolder, tell: @escaping (Message) -> Void = { _ in }) {
         (self.folder, self.tell) = (folder, tell)
     }
 
-    private var now: Int64 { Int64(WallClock.seconds()) }
+    var now: Int64 { Int64(WallClock.seconds()) }
 
     /// Returns the record, and then the desired spec of a change.
     private func specs() throws -> [EnsembleSpec] {
@@ -134,6 +134,8 @@ package struct CertificateKeeper {
 
     /// Issues certificates; a full disk on one host keeps no other server from its renewal.
     private func issue(_ holders: [CertificateHolder], from record: AuthorityRecord) throws {
+        try requireRightClock(for: record)
+        try folder.requireAuthorityOfHosts()
         let results = holders.map { holder in Result { try holder.issue(from: record, now: now) } }
         for result in results { try result.get() }
         let servers = holders.filter { $0.id != nil }.map(\.name)
@@ -149,7 +151,13 @@ package struct CertificateKeeper {
             let (record, specs) = (try authority(), try [server.spec] + specs())
             for each in [server, nil] {
                 let holder = CertificateHolder(each, of: folder, specs, record, now: now)
-                if holder.state != .current { try holder.issue(from: record, now: now) }
+                guard holder.state != .current else { continue }
+                try folder.requireAuthorityOfHosts()
+                do { try requireRightClock(for: record) } catch {
+                    guard holder.stored != nil else { throw error }
+                    continue
+                }
+                try holder.issue(from: record, now: now)
             }
         }
     }
@@ -159,8 +167,19 @@ package struct CertificateKeeper {
     /// A lost CA is replaced at once.
     package func replaceAuthority(finishing: Bool) throws {
         try exclusively {
+            try folder.requireEnoughHosts()
+            try requireRightClock(for: nil)
             guard var record = try folder.loadAuthority() else {
-                return try folder.save(AuthorityRecord(ensemble: folder.name, now: now))
+                let (new, specs) = (
+                    try AuthorityRecord(ensemble: folder.name, now: now), try specs()
+                )
+                // The hosts get it first: a folder whose CA they do not know counts as an old one.
+                for server in specs.prefix(1).flatMap({ ServerFolder.all(of: $0, in: folder.path) })
+                where server.host.isRemote {
+                    try? CertificateHolder(server, of: folder, specs, new, now: now).issue(
+                        from: new, now: now)
+                }
+                return try folder.save(new)
             }
             if !finishing { try record.beginReplacement(ensemble: folder.name, now: now) }
             if finishing, record.phase == .trusting { record.beginNextPhase() }
@@ -179,12 +198,13 @@ package struct CertificateKeeper {
                 (try? $0.fileSystem.exists($0.tlsPath + "/server.pem")) ?? false
             }
         guard !hasHadOne else { throw folder.lostAuthority }
+        try requireRightClock(for: nil)
         let record = try AuthorityRecord(ensemble: folder.name, now: now)
         try folder.save(record)
         return record
     }
 
-    private func exclusively<Value>(_ body: () throws -> Value) throws -> Value {
+    func exclusively<Value>(_ body: () throws -> Value) throws -> Value {
         let lock = try ChangeLock(folder, for: "tls", file: "tls.lock")
         let value = try body()
         lock.isHeldUntilHere()

@@ -31,6 +31,13 @@ package enum LauncherFile {
         try fileSystem.syncDirectory(directory.isEmpty ? "/" : directory)
     }
 
+    /// Returns the text of a file; nil if there is none.
+    package static func text(
+        _ path: String, in fileSystem: any FileSystem = POSIXFileSystem()
+    ) throws(StorageError) -> String? {
+        try AtomicFile.read(path, in: fileSystem).map { String(decoding: $0, as: UTF8.self) }
+    }
+
     /// Returns the first line of a file on this machine; nil if there is no file, or if the line is
     /// empty.
     package static func firstLine(_ path: String) -> String? {

@@ -3,9 +3,19 @@
 import AviaryJute
 internal import AviaryRecords
 import Configuration
-import Specs
+package import Specs
 
 extension ServerFolder {
+    /// The server with the one client address that the members know, which a change has yet to move.
+    package var atCommittedAddress: ServerSpec? {
+        guard spec.runtime != .docker, host.problem == nil,
+            let agreed = members?.member(ServerID(Int64(server.id)))?.client, !agreed.isWildcard
+        else { return nil }
+        var present = server
+        present.clientHost = spec.clientHost(of: server, listeningAt: agreed.host.description)
+        return present
+    }
+
     /// The address at which the client port is open, or will be after a start; nil is every
     /// address.
     ///

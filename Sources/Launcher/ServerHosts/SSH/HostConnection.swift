@@ -165,9 +165,9 @@ package struct HostConnection: ~Copyable {
 /// Each build has its own name there.
 package struct HostProgram {
     /// The path on this machine.
-    let path: String
+    var path: String
     /// The path on a host.
-    let remotePath: String
+    var remotePath: String
 
     package init(_ path: String, directory: String) {
         self.path = path

@@ -12,6 +12,7 @@ import SystemCalls
 package struct HostService {
     private let fileSystem = POSIXFileSystem()
 
+    private let locks = LeasedLocks()
     private let other: (HostMessage) throws -> HostMessage?
 
     /// `other` answers the questions that this service does not know, or returns nil.
@@ -28,6 +29,10 @@ package struct HostService {
                 let bytes = answer(question).bytes
                 do { try Descriptor.write(bytes, to: Descriptor.standardOutput) } catch { return }
             }
+            let input = [Descriptor.standardInput]
+            if Descriptor.wait(toRead: input, seconds: LockLease.seconds).isEmpty {
+                locks.releaseAll()
+            }
             guard let chunk = try? Descriptor.read(Descriptor.standardInput), !chunk.isEmpty else {
                 return
             }
@@ -41,6 +46,7 @@ package struct HostService {
         do {
             if let answer = try file(words, question.payload) { return answer }
             if let answer = try server(words) { return answer }
+            if let answer = try locks.answer(words) { return HostMessage(words: ["ok"] + answer) }
             if let answer = examine(words) { return answer }
             if let answer = try other(question) { return answer }
             return HostMessage(words: ["no", "failed", "unknown command \(words.first ?? "")"])

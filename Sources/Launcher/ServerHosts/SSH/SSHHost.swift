@@ -4,7 +4,7 @@
 import Dispatch
 package import Messages
 package import ServerProbes
-import Specs
+package import Specs
 package import Storage
 internal import Synchronization
 package import SystemCalls
@@ -12,8 +12,9 @@ package import SystemCalls
 /// A host that is reached by ssh.
 package final class SSHHost: ServerHost {
     let host: String
-    private let settings: SSHSettings
+    let settings: SSHSettings
     private let state = Mutex<State>(State())
+    private let hasHeartbeat = Atomic(false)
     private let files = Mutex<RemoteFileSystem?>(nil)
 
     private struct State: ~Copyable {
@@ -25,7 +26,7 @@ package final class SSHHost: ServerHost {
         var isDown = false
     }
 
-    init(_ host: String, _ settings: SSHSettings) {
+    package init(_ host: String, _ settings: SSHSettings) {
         self.host = host
         self.settings = settings
     }
@@ -49,6 +50,19 @@ package final class SSHHost: ServerHost {
     }
 
     package func connect() { _ = try? ask(["hello"]) }
+
+    /// Keeps this launcher's locks on the host from expiring, until the program ends.
+    func startHeartbeat() {
+        guard !hasHeartbeat.exchange(true, ordering: .relaxed) else { return }
+        beat(on: DispatchQueue(label: "heartbeat"))
+    }
+
+    private func beat(on queue: DispatchQueue) {
+        queue.asyncAfter(deadline: .now() + LockLease.seconds / 6) {
+            if self.problem == nil { self.connect() }
+            self.beat(on: queue)
+        }
+    }
 
     /// Nothing is copied to the host for this.
     package var obstacle: String? {
@@ -188,16 +202,12 @@ package final class SSHHost: ServerHost {
         _ sockets: [(name: String, socket: PortReservation)]
     ) throws(LauncherError) {
         let server = folder.server
-        let path = server.binary ?? settings.binary ?? SSHHost.ownProgram
-        let program = HostProgram(path, directory: settings.directory)
         let variables = ["AVIARY_LOG_LEVEL", "AVIARY_LOG_FORMAT"].compactMap { name in
             ProcessEnvironment[name].map { "\(name)=\($0)" }
         }
         do {
-            if try !fileSystem.exists(program.remotePath) {
-                try program.put(on: host, HostConnection.ssh(host, settings))
-            }
-            _ = try ask(["start", folder.path, String(server.id), program.remotePath] + variables)
+            let program = try installProgram(of: folder)
+            _ = try ask(["start", folder.path, String(server.id), program] + variables)
         } catch let error as StorageError where error.code == .refused {
             throw LauncherError("server \(server.id) could not be started: \(error.message)")
         } catch {

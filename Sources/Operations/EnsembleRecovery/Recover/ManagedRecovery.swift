@@ -341,7 +341,11 @@ struct ManagedRecovery {
             // On this machine, a folder with this name keeps the id in memory.
             try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
         }
-        if files.host.problem == nil { try files.putAside(version: last.rawValue) }
+        if files.host.problem == nil {
+            try files.putAside(version: last.rawValue)
+        } else {
+            try folder.noteLeftover(server.id)
+        }
         try folder.putAside(server.id, version: last.rawValue)
     }
 

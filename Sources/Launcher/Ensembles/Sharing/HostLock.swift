@@ -1,0 +1,128 @@
+package import Messages
+import ServerHosts
+import Synchronization
+import SystemCalls
+
+/// A lock on all hosts of an ensemble that answer, against launchers on other machines.
+///
+/// The caller must hold the folder's lock of the same name. Without hosts, this one is always free.
+package final class HostLock: Sendable {
+    /// Who holds a lock.
+    package struct Holder: Error, Equatable, Sendable {
+        package let subcommand: String
+        /// The user, the machine and the process.
+        package let name: String
+
+        fileprivate init(_ text: String) {
+            subcommand = String(text.prefix { $0 != " " })
+            name = text.split(separator: " ").dropFirst(2).joined(separator: " ")
+        }
+    }
+
+    /// This user and this machine.
+    static var ownName: String {
+        let user = ProcessEnvironment["SUDO_USER"] ?? ProcessEnvironment["USER"]
+        return "\(user ?? "user \(OwnProcess.user)") on \(OwnProcess.hostName)"
+    }
+
+    private let folder: EnsembleFolder
+    private let file: String
+    private let text: String
+    private let taken = Mutex<[String: RecordHost]>([:])
+
+    /// Takes the lock, or throws its holder at once.
+    package init(_ file: String, of folder: EnsembleFolder, for subcommand: String) throws(Holder) {
+        (self.folder, self.file) = (folder, file)
+        let mark = String(UInt64.random(in: .min ... .max), radix: 36)
+        text = "\(subcommand) \(mark) \(Self.ownName) (process \(OwnProcess.id))"
+        for host in folder.recordHosts {
+            if case .held(let other) = take(on: host) { throw Holder(other) }
+        }
+    }
+
+    /// Takes the lock; it waits for a short command, also until the lock of a lost machine expires.
+    static func waiting(
+        _ file: String, of folder: EnsembleFolder, for subcommand: String
+    ) throws(LauncherError) -> HostLock {
+        let begun = MonotonicClock.seconds()
+        while true {
+            do { return try HostLock(file, of: folder, for: subcommand) } catch {
+                let isChange = error.subcommand == ChangeLock.change
+                guard MonotonicClock.seconds() - begun < (isChange ? 2 : LockLease.seconds + 10)
+                else {
+                    let work =
+                        isChange || error.subcommand == ChangeLock.repair
+                        ? "a \(error.subcommand)" : "'aviary \(error.subcommand)'"
+                    throw LauncherError(
+                        "\(error.name) is busy with \(work) of \(folder.name). Wait until that is "
+                            + "done. If that machine is lost, its lock ends after "
+                            + "\(Int(LockLease.seconds)) s")
+                }
+                MonotonicClock.sleep(milliseconds: .random(in: 20...100))
+            }
+        }
+    }
+
+    private func take(on host: RecordHost) -> LockLease {
+        // After an edit of the login, the lock stays with the first connection.
+        let host = taken.withLock { $0[host.name] } ?? host
+        let lease = host.remote.lock(host.path(file), as: text)
+        if lease == .new { taken.withLock { $0[host.name] = host } }
+        // Two names can lead to one host.
+        return lease == .held(text) ? .unavailable : lease
+    }
+
+    /// Takes the lock on new and restarted hosts; returns false if another launcher can have had it.
+    package func renew() -> Bool {
+        let (hosts, hadAny) = (folder.recordHosts, taken.withLock { !$0.isEmpty })
+        let leases = hosts.map(take)
+        let own = zip(hosts, leases).filter { $1 == .new || $1 == .kept }.map(\.0)
+        let isContested = leases.contains { if case .held = $0 { true } else { false } }
+        if isContested, own.votes * 2 <= hosts.votes { return false }
+        return !hadAny || own.isEmpty || leases.contains(.kept)
+    }
+
+    func release() {
+        for host in taken.withLock({ exchange(&$0, with: [:]) }).values {
+            host.remote.unlock(host.path(file))
+        }
+    }
+
+    deinit { release() }
+
+    /// Returns who holds a lock now.
+    package static func holder(of file: String, in folder: EnsembleFolder) -> Holder? {
+        holder(of: file, on: folder.recordHosts)
+    }
+
+    static func holder(of file: String, on hosts: [RecordHost]) -> Holder? {
+        for host in hosts {
+            if let text = host.remote.holder(of: host.path(file)) { return Holder(text) }
+        }
+        return nil
+    }
+}
+
+extension EnsembleFolder {
+    /// The name of the lock of the active supervisor.
+    package static let supervisorLockName = "supervisor.lock"
+
+    /// Who runs the active supervisor, and with it the backup; nil if none runs from another folder.
+    package var supervisorElsewhere: String? {
+        guard let name = HostLock.holder(of: Self.supervisorLockName, in: self)?.name else {
+            return nil
+        }
+        let own = LauncherFile.firstLine("\(path)/\(Self.supervisorLockName)")?.prefix { $0 != " " }
+        return name.hasSuffix(" \(OwnProcess.hostName) (process \(own ?? ""))") ? nil : name
+    }
+
+    /// Throws if too few hosts answer to exclude another launcher, or a newer record.
+    package func requireEnoughHosts() throws(LauncherError) {
+        let hosts = recordHosts
+        guard !hosts.areEnough else { return }
+        throw LauncherError(
+            .unreachable,
+            (["most hosts of \(name) do not answer, so aviary cannot lock its record:"]
+                + hosts.compactMap(\.remote.problem)).joined(separator: "\n  "))
+    }
+}

@@ -1,0 +1,65 @@
+import ServerHosts
+import Specs
+import Storage
+
+/// A host of `runtime: ssh`, as a place for the record and for the locks of all launchers.
+struct RecordHost: Sendable {
+    let name: String
+    let remote: SSHHost
+    /// The ensemble's folder there.
+    let home: String
+    /// The number of its voting servers.
+    let votes: Int
+
+    /// Connects to the hosts of a spec; all launchers get them in the same order.
+    static func all(of spec: EnsembleSpec?, in folder: EnsembleFolder) -> [RecordHost] {
+        guard let spec, spec.runtime == .ssh else { return [] }
+        let servers = ServerFolder.all(of: spec, in: folder.path)
+        servers.connect()
+        return Dictionary(grouping: servers, by: \.server.host).compactMap { name, own in
+            (own[0].host as? SSHHost).map {
+                RecordHost(
+                    name: name, remote: $0, home: own[0].ensemblePath,
+                    votes: own.count { !$0.server.isObserver })
+            }
+        }.sorted { $0.name < $1.name }
+    }
+
+    var answers: Bool { remote.problem == nil }
+    var hasEnsemble: Bool { (try? remote.fileSystem.exists(home)) ?? false }
+
+    func path(_ name: String) -> String { "\(home)/record/\(name)" }
+
+    func read() throws -> SealedRecord? {
+        let text = try? LauncherFile.text(path(EnsembleFolder.sealedName), in: remote.fileSystem)
+        return try SealedRecord.read(text, from: name)
+    }
+
+    func write(_ record: SealedRecord) throws {
+        // Otherwise a purged ensemble would get a folder again.
+        guard hasEnsemble else { return }
+        try LauncherFile.makeDirectory(home + "/record", in: remote.fileSystem)
+        try LauncherFile.write(
+            JSONFile.text(record), to: path(EnsembleFolder.sealedName), in: remote.fileSystem)
+    }
+}
+
+extension [RecordHost] {
+    var votes: Int { reduce(0) { $0 + $1.votes } }
+
+    /// Whether at least half of the voters are on hosts that answer; true for one machine.
+    ///
+    /// Half is enough because a joining server counts, so a change can end after the loss of its host.
+    var areEnough: Bool { filter(\.answers).votes * 2 >= votes }
+}
+
+extension EnsembleFolder {
+    var recordHosts: [RecordHost] { RecordHost.all(of: try? load(), in: self) }
+
+    /// Whether the hosts have had the record, and now none of them has a file of the ensemble.
+    package var isGoneFromHosts: Bool {
+        let hosts = recordHosts
+        return recoveryKey != nil && !hosts.isEmpty
+            && hosts.allSatisfy { !$0.hasEnsemble && $0.answers }
+    }
+}

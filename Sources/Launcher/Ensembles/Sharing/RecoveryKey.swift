@@ -1,0 +1,41 @@
+import Crypto
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
+
+/// The 256 random bits that seal the record of one ensemble, with ChaCha20-Poly1305.
+package struct RecoveryKey: Equatable, Sendable {
+    private static let prefix = "aviary-key-1:"
+    private let bytes: [UInt8]
+
+    init() { bytes = (0..<32).map { _ in .random(in: .min ... .max) } }
+
+    /// Finds the key in a text, which can have a note around it; nil if it has none.
+    package init?(_ text: String) {
+        guard let start = text.firstRange(of: Self.prefix)?.upperBound else { return nil }
+        let digits = text[start...].filter { !$0.isWhitespace }.prefix(44)
+        guard let found = Data(base64Encoded: String(digits)), found.count == 32 else { return nil }
+        bytes = Array(found)
+    }
+
+    var text: String { Self.prefix + Data(bytes).base64EncodedString() + "\n" }
+
+    /// Encrypts a text; it opens only with the same `label`.
+    func seal(_ text: String, label: String) throws -> String {
+        try ChaChaPoly.seal(
+            Data(text.utf8), using: SymmetricKey(data: bytes), authenticating: Data(label.utf8)
+        ).combined.base64EncodedString()
+    }
+
+    func open(_ sealed: String, label: String) -> String? {
+        guard let combined = Data(base64Encoded: sealed),
+            let plain = try? ChaChaPoly.open(
+                .init(combined: combined), using: SymmetricKey(data: bytes),
+                authenticating: Data(label.utf8))
+        else { return nil }
+        return String(decoding: plain, as: UTF8.self)
+    }
+}

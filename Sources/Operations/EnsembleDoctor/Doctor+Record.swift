@@ -1,0 +1,33 @@
+// The findings about the ensemble's record, and about the clean-ups that it has open.
+
+import Ensembles
+import Messages
+import ServerHosts
+import Specs
+
+extension Doctor {
+    /// Returns why the folder cannot follow the record; any other finding would rest on old facts.
+    static func refusedRecord(of folder: EnsembleFolder) -> Finding? {
+        do { try folder.synchronize() } catch {
+            let error = LauncherError(describing: error)
+            guard let remedy = error.remedies.first, remedy.subcommand == .attach else {
+                return nil
+            }
+            return Finding(
+                "folder-outdated", .error, "\(folder.path) does not match the hosts",
+                remedy: "\(remedy)")
+        }
+        return nil
+    }
+
+    static func leftovers(of folder: EnsembleFolder) -> [Finding] {
+        folder.leftovers.map {
+            let isBack = $0.host.problem == nil
+            return Finding(
+                "server-left-over", isBack ? .warning : .hint,
+                "the former server \($0.server.id) can still serve clients on \($0.server.host)"
+                    + (isBack ? "" : ", if that host returns"),
+                remedy: "\(run: .doctor, "--fix")", repair: isBack ? .removeLeftovers : nil)
+        }
+    }
+}
