@@ -45,6 +45,7 @@ def pytest_addoption(parser):
     parser.addoption("--under-test", default="aviary", choices=("aviary", "apache"),
                      help="what stands where Aviary's servers stand; `apache` proves the tests themselves")
     parser.addoption("--seeds", default="7", metavar="FIRST-LAST", help="random programs to compare, in test_conformance_live.py")
+    parser.addoption("--lives", default="1-1", metavar="FIRST-LAST", help="seeds for each runtime, in test_operator_life.py")
     parser.addoption("--part", default="all", choices=selection.PARTS, help="quick is first and rest; all is quick and long")
     parser.addoption("--stage", choices=selection.STAGES, help="only the tests of this stage of Tests/run.py")
     parser.addoption("--operations", type=int, default=1000, help="how many requests each of them has")

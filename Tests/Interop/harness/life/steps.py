@@ -1,0 +1,228 @@
+"""What happens in an operator's life. A step returns False, and does nothing, if it does not fit the ensemble."""
+import os
+import shutil
+import signal
+import subprocess
+import time
+
+from .. import places
+from ..launcher import steps_until
+from ..waiting import eventually
+from .world import World
+
+
+def any_server(world: World) -> dict:
+    return world.random.choice(world.aviary.status()["servers"])
+
+
+def host_of(row: dict) -> int:
+    return int(row["client"].partition(":")[0].rpartition(".")[2])
+
+
+def present_servers(world: World) -> list[dict]:
+    """Gives the spec the ids of today, as `aviary spec` would."""
+    world.spec["servers"] = [{"id": row["id"], "host": world.hosts.address(host_of(row))} for row in world.aviary.status()["servers"]]
+    return world.spec["servers"]
+
+
+def free_hosts(world: World) -> list[str]:
+    taken = [each["host"] for each in world.spec["servers"]]
+    return [host for number in world.hosts.all if (host := world.hosts.address(number)) not in taken and number not in world.lost_hosts]
+
+
+def edit_setting(world: World) -> None:
+    world.spec["config"]["tickTime"] += 10
+
+
+def edit_size(world: World) -> None:
+    if not world.hosts:
+        world.spec["servers"] = world.random.choice([count for count in (3, 4, 5) if count != world.spec["servers"]])
+    elif len(servers := present_servers(world)) > 3:
+        servers.remove(world.random.choice(servers))
+    elif free_hosts(world):
+        servers.append({"id": world.last_id + 1, "host": free_hosts(world)[0]})
+
+
+def apply(world: World) -> None:
+    world.random.choice([edit_setting, edit_size])(world)
+    world.do("apply", world.write_spec())
+
+
+def scale(world: World) -> bool | None:
+    if world.hosts:
+        return False
+    edit_size(world)
+    world.do("scale", world.spec["servers"])
+    world.write_spec()
+
+
+def replace(world: World) -> None:
+    world.do("replace", any_server(world)["id"])
+
+
+def move(world: World) -> bool | None:
+    if not world.hosts or not free_hosts(world):
+        return False
+    world.random.choice(present_servers(world))["host"] = free_hosts(world)[0]
+    world.do("apply", world.write_spec())
+
+
+def roll(world: World) -> None:
+    world.do("roll")
+
+
+def upgrade(world: World) -> bool | None:
+    if world.runtime == "docker":
+        return False
+    program = shutil.copy(places.aviary_binary(), world.folder / f"aviary-{world.random.getrandbits(32)}")
+    world.do("roll", "--binary", program)
+    if world.hosts:
+        os.unlink(program)
+
+
+def renew(world: World) -> bool | None:
+    if "tls" not in world.spec:
+        return False
+    world.do("tls", "replace-ca")
+    world.withdrawn.append(world.options)
+    world.start_application(is_new=True)
+    world.do("tls", "replace-ca", "--finish")
+
+
+def complete_backup(world: World) -> None:
+    """A restore keeps only what the backup has, so the application stops first."""
+    world.stop_application()
+    stopped = time.time()
+
+    def has_all() -> bool:
+        now = time.time()
+        return now - world.aviary.status()["backup"]["behindMs"] / 1000 > stopped + 2
+    eventually(has_all, 90, "a complete backup", every=0.5)
+
+
+def restore(world: World) -> bool | None:
+    if "backup" not in world.spec:
+        return False
+    complete_backup(world)
+    restore_backup(world)
+
+
+def restore_backup(world: World) -> None:
+    for words in (["down"], ["restore", world.backup], ["up", "--detach"]):
+        world.do(*words)
+    world.start_application()
+
+
+def interrupt(world: World) -> None:
+    world.random.choice([edit_setting, edit_size])(world)
+    command = world.aviary.begin("apply", world.write_spec())
+    world.say(f"  interrupted after {steps_until(command, world.random.randint(2, 4))}")
+    command.send_signal(world.random.choice([signal.SIGKILL, signal.SIGINT]))
+    world.follow_advice(command.communicate(timeout=120)[1].partition("interrupted")[2])
+
+
+def kill(world: World) -> None:
+    world.do("kill", any_server(world)["id"])
+
+
+def lose_host(world: World) -> bool | None:
+    if not world.hosts or not free_hosts(world):
+        return False
+    server = world.random.choice(present_servers(world))
+    number = int(server["host"].rpartition(".")[2])
+    world.hosts.crash(number)
+    world.lost_hosts.add(number)
+    server.update(id=world.last_id + 1, host=free_hosts(world)[0])
+    world.do("apply", world.write_spec())
+
+
+def bring_host_back(world: World) -> bool | None:
+    if not world.lost_hosts:
+        return False
+    number = world.lost_hosts.pop()
+    world.hosts.boot(number)
+    world.follow_advice()
+    eventually(lambda: not world.hosts.processes_of(number), 30, "the end of the former server")
+
+
+def fill_disk(world: World) -> bool | None:
+    """The server's data moves to a disk without room. EMERGENCY.md says to replace the server."""
+    if world.runtime == "docker":
+        return False
+    row = any_server(world)
+    there = ["nsenter", "-m", "-t", str(world.hosts.processes[host_of(row)].pid)] if world.hosts else []
+    home = "/var/lib/aviary/orders" if world.hosts else world.aviary.folder / "home/orders"
+    data = f"{home}/{row['id']}/data"
+    world.do("stop", row["id"])
+    subprocess.run([*there, "sh", "-ec", f"mv {data} {data}.old; mkdir {data}; mount -t tmpfs -o size=32m full {data}; "
+                    f"cp -a --sparse=always {data}.old/. {data}; rm -r {data}.old; ! cat /dev/zero >{data}/filler 2>/dev/null"], check=True)
+    try:
+        world.type("start", row["id"])
+        world.do("replace", row["id"])
+    finally:
+        subprocess.run([*there, "sh", "-c", f"umount -lq {data} {home}/removed/{row['id']}-*/data"], capture_output=True)
+
+
+def lose_folder(world: World) -> bool | None:
+    if world.runtime == "docker" or not world.hosts and "backup" not in world.spec:
+        return False
+    if not world.hosts:
+        complete_backup(world)
+    world.aviary.switch_off()
+    shutil.rmtree(world.aviary.folder)
+    world.aviary = world.new_machine()
+    if world.hosts:
+        world.follow_advice(world.type("status", world.file)[2])
+    else:
+        world.do("attach", world.backup, "--key", world.key)
+        restore_backup(world)
+
+
+def copy_folder(world: World) -> None:
+    world.copies.append(world.new_machine())
+    world.aviary.copy_to(world.copies[-1])
+
+
+def use_old_copy(world: World) -> bool | None:
+    if not world.copies:
+        return False
+    old = world.copies.pop(0)
+    copy_folder(world)
+    world.aviary.switch_off()
+    world.aviary = old
+    world.do("up", "--detach")
+
+
+def two_machines(world: World) -> bool | None:
+    if not world.hosts:
+        return False
+    copy_folder(world)
+    first = world.aviary.begin("roll")
+    steps_until(first, 1)
+    first.send_signal(signal.SIGSTOP)
+    try:
+        code, _, err = world.copies[-1]("roll")
+    finally:
+        first.send_signal(signal.SIGCONT)
+    said = first.communicate(timeout=300)
+    assert code == 1 and f"process {first.pid}" in err, f"two changes have run at once: {err}"
+    assert first.returncode == 0, said
+
+
+STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
+         use_old_copy, two_machines)
+
+
+def live(world: World, count: int) -> None:
+    try:
+        world.begin()
+        if world.hosts:
+            copy_folder(world)
+        while count:
+            step = world.random.choice(STEPS)
+            if step(world) is not False:
+                world.say(f"that was: {step.__name__}")
+                world.check()
+                count -= 1
+    finally:
+        world.end()

@@ -1,0 +1,32 @@
+"""Random lives of an ensemble (harness/life). `--lives 1-40` runs more seeds, and `-s` shows each command."""
+import os
+
+import pytest
+
+from harness.life.steps import live
+from harness.life.world import World
+
+pytestmark = [pytest.mark.ours, pytest.mark.budget(1200), pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a full disk")]
+
+
+def pytest_generate_tests(metafunc):
+    first, _, last = metafunc.config.getoption("--lives").partition("-")
+    if "seed" in metafunc.fixturenames:
+        metafunc.parametrize("seed", range(int(first), int(last or first) + 1))
+
+
+def test_a_short_life(tmp_path):
+    live(World(0, "process", tmp_path, None, None), 3)
+
+
+def test_processes(seed, tmp_path):
+    live(World(seed, "process", tmp_path, None, None), 15)
+
+
+def test_hosts(seed, machines, launcher, tmp_path):
+    live(World(seed, "ssh", tmp_path, machines, None), 15)
+
+
+@pytest.mark.machine
+def test_containers(seed, module_engine, tmp_path):
+    live(World(seed, "docker", tmp_path, None, module_engine.image), 15)
