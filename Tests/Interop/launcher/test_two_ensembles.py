@@ -18,6 +18,7 @@ Aviary = Callable[..., tuple[int, str, str]]
 VERBS = {  # the arguments of each verb, and its allowed exit codes while the named ensemble is stopped
     "up": (["--detach", "--timeout", "1"], {1}),
     "down": ([], {0}),
+    "attach": (["no-such-backup/record.json", "--key", "no-such-key"], {65}),
     "start": (["1"], {1}),
     "stop": (["1"], {0}),
     "restart": (["1"], {1}),
