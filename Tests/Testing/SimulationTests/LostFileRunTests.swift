@@ -6,6 +6,10 @@ func `servers that lose whole files keep all promises`(seed: UInt64) {
     #expect(SimulationRun(.files, seed: seed).report().failure == nil)
 }
 
+@Test func `a snapshot does not hide the loss of a log that has not rolled yet`() {
+    #expect(SimulationRun(.files, seed: 637).report().failure == nil)
+}
+
 @Test(.enabled(if: Part.has(5)))
 func `servers meet every accident with whole files, and notice losses`() {
     let wanted = ["file deleted", "all deleted", "file emptied", "files swapped", "loss noticed"]

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Dispatch
 import NIOConcurrencyHelpers
 import NIOPosix
 import Storage
@@ -34,7 +35,10 @@ final class LogWorker: @unchecked Sendable {
     private var log: TransactionLog
     private var waiting = LogBatch()
     private var writing = LogBatch()
-    private var shouldRoll = false
+    /// A roll that the thread has yet to begin; it leaves the group when the old file is closed.
+    private var nextRoll: DispatchGroup?
+    /// The last roll that was asked for; only the event loop uses this.
+    private(set) var lastRoll = DispatchGroup()
     /// Whether the thread must extend the file.
     private var shouldExtend = false
     /// The value that the lock will get at the next unlock.
@@ -106,7 +110,11 @@ final class LogWorker: @unchecked Sendable {
     /// Starts a new file with the next entry.
     func roll() {
         lock.lock()
-        shouldRoll = true
+        if nextRoll == nil {
+            lastRoll = DispatchGroup()
+            lastRoll.enter()
+            nextRoll = lastRoll
+        }
         start()
     }
 
@@ -125,16 +133,17 @@ final class LogWorker: @unchecked Sendable {
     private func drain() {
         while true {
             lock.lock()
-            guard failure == nil, shouldRoll || shouldExtend || !waiting.isEmpty else {
+            let roll = nextRoll.take()
+            defer { roll?.leave() }
+            guard failure == nil, roll != nil || shouldExtend || !waiting.isEmpty else {
                 isBusy = false
                 return lock.unlock(withValue: .idle)
             }
             swap(&waiting, &writing)
             let generation = generation
-            let rolls = shouldRoll
-            (shouldRoll, shouldExtend) = (false, false)
+            shouldExtend = false
             lock.unlock(withValue: .busy)
-            write(generation, rolls: rolls)
+            write(generation, rolls: roll != nil)
         }
     }
 

@@ -124,7 +124,9 @@ final class ServerDisk: ReplicaDisk {
 
     func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]]) { snapshots.begin(zxid, parts) }
     func writeSnapshot(_ chunk: [UInt8]) { snapshots.append(chunk) }
-    func finishSnapshot(_ trailer: SnapshotTrailer) { snapshots.finish(trailer) }
+    func finishSnapshot(_ trailer: SnapshotTrailer) {
+        snapshots.finish(trailer, after: log.lastRoll)
+    }
     func abandonSnapshot() { snapshots.abandon() }
 
     func saveSnapshot(

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Dispatch
 import NIOConcurrencyHelpers
 import NIOPosix
 import Storage
@@ -65,8 +66,10 @@ final class SnapshotWorker: @unchecked Sendable {
         run { () throws(StorageError) in try self.writer?.append(chunk) }
     }
 
-    func finish(_ trailer: SnapshotTrailer) {
+    func finish(_ trailer: SnapshotTrailer, after roll: DispatchGroup) {
         run { () throws(StorageError) in
+            // Until the end of the old log is in `KnownZxids`, this snapshot would hide its loss.
+            roll.wait()
             guard let whole = self.writer.take() else { return }
             _ = try whole.finish(trailer)
         }

@@ -15,6 +15,8 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     /// The entries to log, in order; nil stands for the start of a new log file.
     private var queue: [LogEntry?] = []
     private var snapshot = SnapshotBox()
+    /// Complete snapshots that get their names after the log has rolled, as on the server's thread.
+    private var unnamed: [(box: SnapshotBox, trailer: SnapshotTrailer)] = []
     /// The chunks of a snapshot that are written but not reported yet.
     private(set) var unreportedChunks = 0
     /// How often the disk rejected a truncation for lack of history, and how often it performed
@@ -79,6 +81,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         queue.removeFirst(min(count, queue.count))
         try log.commit()
         if let last { durable = last }
+        nameSnapshots()
         return last
     }
 
@@ -292,11 +295,21 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     }
 
     func finishSnapshot(_ trailer: SnapshotTrailer) {
+        unnamed.append((snapshot, trailer))
+        snapshot = SnapshotBox()
+        nameSnapshots()
+    }
+
+    private func nameSnapshots() {
+        // Without the list of zxids, any order must be safe.
+        guard !isNotingZxids || !queue.contains(where: { $0 == nil }) else { return }
         fileSystem.activity = .snapshotting
         defer { fileSystem.activity = nil }
-        guard let writer = snapshot.writer.take() else { return }
-        _ = try? writer.finish(trailer)
-        purgeIfMany()
+        for (box, trailer) in exchange(&unnamed, with: []) {
+            guard let writer = box.writer.take() else { continue }
+            _ = try? writer.finish(trailer)
+            purgeIfMany()
+        }
     }
 
     func abandonSnapshot() {
