@@ -1,5 +1,6 @@
 // The commands that repair a finding.
 
+internal import EnsemblePlan
 internal import Formats
 internal import Messages
 internal import ServerHosts
@@ -39,9 +40,13 @@ extension Doctor {
     func mend(_ key: String, of servers: [ServerFacts], _ edit: String) -> Message {
         let edited = servers.filter { $0.editedKeys.contains(key) }
         guard edited.isEmpty else {
-            return startAnew(edited) ++ "   # writes zoo.cfg again, from the spec"
+            // 'restart' does not wait between two servers, and can cost the majority.
+            let needsRoll = edited.count > 1 && edited.allSatisfy { $0.mode != nil }
+            return (needsRoll ? command(.roll, edited.map(\.id)) : startAnew(edited))
+                ++ "   # writes zoo.cfg again, from the spec"
         }
-        return editSpec(edit)
+        let isPending = servers.contains { $0.pending.contains { $0.key == key } }
+        return isPending ? command(.apply) ++ "   # completes the change" : editSpec(edit)
     }
 
     /// Returns the command that edits the spec and then applies it.

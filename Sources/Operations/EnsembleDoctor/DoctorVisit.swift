@@ -36,9 +36,10 @@ struct DoctorVisit {
             var facts = observe(folder)
             if facts.unreachable == nil {
                 let server = spec.servers.first { $0.id == facts.id } ?? folder.server
-                let pending =
-                    ServerFolder(server, of: spec, in: ensemble.folder.path, given: given)
-                    .pendingChanges
+                let desired = ServerFolder(server, of: spec, in: ensemble.folder.path, given: given)
+                let pending = desired.pendingChanges
+                // A change can have restarted this server with its new settings already.
+                facts.editedKeys = facts.editedKeys.filter(desired.editedKeys.contains)
                 if facts.isRunning { facts.pending = pending }
                 // Settings that wait for a restart also differ from the spec, but they are no edits
                 // by hand.

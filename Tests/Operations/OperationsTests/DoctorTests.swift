@@ -189,6 +189,19 @@ struct DoctorTests {
         server.logs = server.data
     }
 
+    @Test("settings that differ get no advice that restarts two servers at once")
+    func differingSettings() {
+        var facts = DoctorTests.healthy
+        func advice() -> String? {
+            Doctor.examine(facts).first { $0.code == "settings-differ" }?.remedy.plainText
+        }
+        for place in 0...1 { facts.servers[place].settings.tickTime = 777 }
+        facts.servers[2].pending = [SettingChange("tickTime", "2000", "777")]
+        #expect(advice()?.hasPrefix("aviary apply") == true)
+        for place in 0...1 { facts.servers[place].editedKeys = ["tickTime"] }
+        #expect(advice()?.hasPrefix("aviary roll 1 2") == true)
+    }
+
     @Test("a healthy ensemble has no findings")
     func healthyIsSilent() {
         #expect(Doctor.examine(DoctorTests.healthy) == [])
