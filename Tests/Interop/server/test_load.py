@@ -321,5 +321,6 @@ def test_unread_answers_of_many_clients_use_limited_memory(make_server):
     assert most < 2 * (512 + 256) * MEBIBYTE + 64 * MEBIBYTE
     for each in bad:
         each.abandon()
-    eventually(lambda: memory(server) - before < 128 * MEBIBYTE, 30, "the release of the memory")
+    # Each client's megabyte stays in the tree, and among the recent transactions.
+    eventually(lambda: memory(server) - before < (96 + 2 * count) * MEBIBYTE, 30, "the release of the memory")
     assert trees.create(server.session(io_timeout=20), "/after") == "/after"
