@@ -11,7 +11,7 @@ public enum DispatchTimeoutResult: Sendable { case success, timedOut }
 public struct DispatchData: Sendable {}
 public final class DispatchSpecificKey<T>: Sendable { public init() {} }
 public class DispatchWorkItem {}
-public class DispatchGroup: @unchecked Sendable { public init() {}; public func wait() {}; public func wait(timeout: DispatchTime) -> DispatchTimeoutResult { .success } }
+public class DispatchGroup: @unchecked Sendable { public init() {}; public func enter() {}; public func leave() {}; public func wait() {}; public func wait(timeout: DispatchTime) -> DispatchTimeoutResult { .success } }
 public class DispatchQueue: @unchecked Sendable {
     public struct Attributes: OptionSet, Sendable { public let rawValue: UInt64; public init(rawValue: UInt64) { self.rawValue = rawValue }; public static let concurrent = Self(rawValue: 1) }
     public init(label: String, qos: DispatchQoS = .unspecified, attributes: Attributes = [], target: DispatchQueue? = nil) {}
