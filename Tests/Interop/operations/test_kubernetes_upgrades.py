@@ -67,6 +67,11 @@ def test_upgrade_from_bitnami(apache: None, cluster: Namespace, count: int) -> N
     cluster.wait_members(count, 400)
     say(f"upgrade of {count} servers from Apache ZooKeeper: {writer.pause()} s")
     assert volumes() == before
+    if count == 1:
+        # While the only server is away, kazoo's delay between attempts can grow beyond the session's timeout.
+        result = json.loads(writer.ask("end"))
+        assert result["writes"] > 0 and result["missing"] == 0, result
+        writer = cluster.writer()
     cluster.helm({"replicaCount": count + 2})
     cluster.wait_members(count + 2)
     writer.check()
