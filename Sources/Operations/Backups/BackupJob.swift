@@ -48,11 +48,11 @@ package struct BackupJob {
         let backup = try await Backup(to: files, settings, say: say) { [source] in
             try await source.find()
         }
-        backup.report = report
         // Only now is it certain that the folder has no backup of another ensemble.
-        let owner = source.managedFolder
-        try? owner?.copyRecord(into: folder)
-        defer { try? owner?.copyRecord(into: folder) }
+        let record = RecordCopy(of: source.managedFolder, in: folder, say: say)
+        backup.report = report.map(record.adding)
+        record.update()
+        defer { record.update() }
         defer {
             // `down` waits for the backup of a spec, and then removes the network itself.
             if let container = backup.container, report == nil { source.tidy(container) }
@@ -82,7 +82,7 @@ package struct BackupJob {
         }
         guard !isSingle else { return }
         try await backup.run { time in
-            try? owner?.copyRecord(into: folder)
+            record.update()
             return await isOver(time)
         }
     }

@@ -64,6 +64,8 @@ extension Doctor {
                     "backup-stopped", .warning, text, remedy: report.problem == nil ? start : log))
         } else if report.lag ?? report.time - report.begun > BackupStatus.behindMax {
             findings.append(Finding("backup-behind", .warning, text, remedy: log))
+        } else if let problem = report.problem, problem.hasPrefix(RecordCopy.complaint) {
+            findings.append(Finding("record-behind", .warning, problem, remedy: log))
         }
         guard let reason = report.trial?.problem else { return findings }
         let apply = Remedy(.apply, [folder.specFile.map(ShellWord.quoted) ?? "SPEC"])

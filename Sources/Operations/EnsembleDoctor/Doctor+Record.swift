@@ -20,6 +20,15 @@ extension Doctor {
         return nil
     }
 
+    static func unsavedRecord(of folder: EnsembleFolder) -> [Finding] {
+        guard let text = folder.shareOrExplain() else { return [] }
+        return [
+            Finding(
+                "record-behind", .warning, text, preparation: "remove the cause, then: ",
+                remedy: "\(run: .doctor)")
+        ]
+    }
+
     static func leftovers(of folder: EnsembleFolder) -> [Finding] {
         folder.leftovers.map {
             let isBack = $0.host.problem == nil

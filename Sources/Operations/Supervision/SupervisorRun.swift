@@ -76,8 +76,12 @@ package final class SupervisorRun {
         servers.renewCertificates(tell: tell)
         backup.tend(tell: tell)
         if MonotonicClock.seconds() >= nextCleanup {
-            try? ensemble.folder.removeLeftovers(tell: tell)
             nextCleanup = MonotonicClock.seconds() + 5
+            do { try ensemble.folder.removeLeftovers(tell: tell) } catch {
+                tell(
+                    "a former server was not stopped: " ++ LauncherError(describing: error).message)
+                nextCleanup += 25
+            }
         }
         return .active
     }

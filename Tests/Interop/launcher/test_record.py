@@ -258,3 +258,33 @@ def test_growing_after_a_replacement_gives_no_id_twice(two, tmp_path):
     aviary.do("apply", spec)
     assert [each["id"] for each in aviary.ready()["servers"]] == [2, 3, 4, 5, 6]
     assert "no changes" in aviary.do("plan", spec)
+
+
+def test_a_record_that_cannot_be_saved_is_named(start, machines, two, tmp_path):
+    first, _ = two[0], start(f"backup: {{folder: {tmp_path}/backup}}\n")
+    on_host, in_backup = machines.state(2) / "orders/record/record.json", tmp_path / "backup/record.json"
+    eventually(in_backup.exists, 60, "the record in the backup")
+    on_host.unlink()
+    on_host.mkdir()
+    assert refusal(first, "restart", 3, code=0).count(f"{machines.address(2)}:/var/lib/aviary/orders/record/record.json") == 1
+    assert "record-behind" in codes(first)
+    on_host.rmdir()
+    assert "record-behind" not in codes(first) and on_host.is_file()
+    (tmp_path / "link").symlink_to(tmp_path)
+    (tmp_path / "link").rename(in_backup)
+    eventually(lambda: "record-behind" in codes(first), 30, "the finding for the backup")
+    in_backup.unlink()
+    eventually(lambda: "record-behind" not in codes(first) and in_backup.is_file(), 30, "the record in the backup")
+
+
+def test_the_advice_works_if_the_record_has_missed_a_ca(start, machines, two, tmp_path):
+    (first, second), (spec, _) = two, start("tls: auto\nsupervise: false\n")
+    first.copy_to(second)
+    first.do("tls", "replace-ca")
+    first.do("tls", "replace-ca", "--finish")
+    for number in (1, 2, 3):
+        shutil.copy(folder(second) / "record.json", machines.state(number) / "orders/record")
+    assert f"aviary attach {spec} --without-key" in refusal(second, "tls", "renew", code=65)
+    for words in (["attach", spec, "--without-key"], ["tls", "replace-ca"], ["apply"]):
+        second.do(*words)
+    require_closed(second.addresses(), application(second.do, tmp_path / "shop"))

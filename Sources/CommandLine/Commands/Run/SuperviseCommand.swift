@@ -121,7 +121,13 @@ extension EnsembleFolder {
 
     /// Gives the ensemble its record if it has none, for a command whose own result must stay.
     func noteNewRecord() {
-        if let note = try? beginRecord() { Program.note(note) }
+        do {
+            if let note = try beginRecord() { Program.note(note) }
+        } catch {
+            Program.note(
+                "warning: only this machine has the record of \(name): "
+                    ++ LauncherError(describing: error).message)
+        }
     }
 
     /// Does what `adjustSupervisor` does, for a command whose own result must stay.

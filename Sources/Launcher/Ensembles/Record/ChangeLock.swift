@@ -45,7 +45,7 @@ package struct ChangeLock: ~Copyable, Sendable {
     borrowing func isHeldUntilHere() {}
 
     deinit {
-        edited?.share()
+        edited?.shareOrWarn()
         hosts.release()
     }
 }

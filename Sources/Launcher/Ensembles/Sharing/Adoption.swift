@@ -88,6 +88,12 @@ extension EnsembleFolder {
 
     private func requireNoOwner(of records: [SealedRecord], on hosts: [RecordHost]) throws {
         guard !records.contains(where: { $0.open(with: recoveryKey) != nil }) else {
+            // The key is of no use if the record has missed the servers' CA.
+            if (try? requireAuthorityOfHosts()) == nil,
+                HostLock.holder(of: "change.lock", on: hosts) == nil
+            {
+                return
+            }
             throw LauncherError(.misused, "this machine has the key of \(name): \(recoveryKeyPath)")
         }
         for file in ["change.lock", Self.supervisorLockName] {

@@ -2,6 +2,8 @@ import Certificates
 package import Messages
 import ServerHosts
 package import Specs
+import Storage
+import Synchronization
 import SystemCalls
 
 /// One comparison of the folder with the hosts' records, and what follows from it.
@@ -48,6 +50,8 @@ private struct RecordSync {
         zip(hosts, records).filter { $1 != record && $0.hasEnsemble }.map(\.0)
     }
 
+    var isStuck: Bool { hasEdits && !hosts.areEnough }
+
     var hasWork: Bool { isBehind || hosts.areEnough && (hasEdits || !lacking(newest).isEmpty) }
 
     /// Updates the folder; returns the record that it has taken, or nil if it was up to date.
@@ -59,12 +63,20 @@ private struct RecordSync {
     }
 
     /// Gives the hosts the folder's edits, and late hosts the newest record.
-    func push() throws {
+    ///
+    /// - Returns: Why hosts that answer have not got it.
+    func push() throws -> [String] {
         // An old folder that sees only an old host must not get ahead of the others.
-        guard hosts.areEnough, let record = hasEdits ? try next() : newest else { return }
+        guard hosts.areEnough, let record = hasEdits ? try next() : newest else { return [] }
         if hasEdits { try LauncherFile.write(JSONFile.text(record), to: folder.sealedPath) }
-        // A full disk must not prevent the replacement of its server.
-        for host in lacking(record) { try? host.write(record) }
+        return lacking(record).compactMap { host in
+            // A full disk must not prevent the replacement of its server.
+            do { try host.write(record) } catch {
+                let reason = (error as? StorageError)?.message ?? "\(error)"
+                return "\(host.name):\(host.path(EnsembleFolder.sealedName)) \(reason)"
+            }
+            return nil
+        }
     }
 
     private func next() throws -> SealedRecord {
@@ -82,19 +94,26 @@ private struct RecordSync {
 extension EnsembleFolder {
     /// Takes the newest record from the hosts, and gives them what has changed in this folder.
     ///
+    /// - Parameter complain: Gets each reason why a copy of the record stays behind.
     /// - Returns: A note if the folder was older than the ensemble.
     @discardableResult
-    package func synchronize() throws -> String? {
+    package func synchronize(complain: (String) -> Void = { _ in }) throws -> String? {
         var note: String?
         // A newer record can name other hosts, which have a still newer one.
         for _ in 0..<20 {
-            guard try RecordSync(self)?.hasWork == true else { break }
+            guard let seen = try RecordSync(self) else { break }
+            guard seen.hasWork else {
+                if seen.isStuck { complain("most hosts do not answer") }
+                break
+            }
             let lock = try ChangeLock(ofRecordIn: self)
             defer { lock.isHeldUntilHere() }
             guard let sync = try RecordSync(self) else { break }
             guard let taken = try sync.pull() else {
                 // A full disk or a damaged file here must not keep a command from stopping servers.
-                try? sync.push()
+                do { try sync.push().forEach(complain) } catch {
+                    complain(LauncherError(describing: error).description)
+                }
                 break
             }
             note = "This folder was behind, and now has the record of \(name) by \(taken.writer)."
@@ -104,6 +123,29 @@ extension EnsembleFolder {
 
     /// Gives the hosts an edit at once, if they can take it; otherwise the next command does.
     package func share() { if recoveryKey != nil { _ = try? synchronize() } }
+
+    /// Shares the record, and returns the warning if a copy stays behind.
+    package func shareOrExplain() -> String? {
+        guard recoveryKey != nil else { return nil }
+        var reasons: [String] = []
+        do { try synchronize { reasons.append($0) } } catch {
+            reasons.append(LauncherError(describing: error).description)
+        }
+        guard !reasons.isEmpty else { return nil }
+        return "the newest record of \(name) is not saved everywhere, so keep \(path): "
+            + reasons.joined(separator: "; ")
+    }
+
+    /// A command takes several locks, and a supervisor takes them again and again.
+    private static let lastWarning = Mutex<String?>(nil)
+
+    func shareOrWarn() {
+        let warning = shareOrExplain()
+        let last = Self.lastWarning.withLock { exchange(&$0, with: warning) }
+        if let warning, warning != last {
+            try? Descriptor.write(Array("warning: \(warning)\n".utf8), to: Descriptor.standardError)
+        }
+    }
 
     /// Gives an ensemble its record, if it has a place for one outside this folder.
     ///
@@ -116,9 +158,10 @@ extension EnsembleFolder {
             let lock = try ChangeLock(ofRecordIn: self)
             guard recoveryKey == nil, try RecordSync(self) == nil else { return nil }
             try LauncherFile.write(RecoveryKey().text, to: recoveryKeyPath)
-            try RecordSync(self)?.push()
+            _ = try? RecordSync(self)?.push()
             lock.isHeldUntilHere()
         }
+        shareOrWarn()
         return Message(
             "Save \(recoveryKeyPath) in a safe place, once. With it, any machine can take the place "
                 + "of this one.")

@@ -17,7 +17,7 @@ struct SealedRecord: Codable, Equatable {
     /// Milliseconds since 1970; they decide only between two records of one generation.
     let time: Int64
     let writer: String
-    /// The identity and the former members, for an operator who has lost the key.
+    /// The identity and the former members, which `attach --without-key` reads.
     let plain: RecordFiles
     private var sealed = ""
 
