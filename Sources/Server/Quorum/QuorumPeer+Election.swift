@@ -35,7 +35,9 @@ extension QuorumPeer {
                     ignore(notification, from: server)
                 case .received(let notification, let server, let isFirst):
                     let membership = configuration(of: notification, from: server)
-                    if !context.isHearsay(notification) { adopt(membership) }
+                    if !context.isHearsay(notification), !isFirst || !misplacesJoiner(membership) {
+                        adopt(membership)
+                    }
                     if notification.state == .leading { heardLeader(server, notification) }
                     if activity == .electing { context.hear(notification.configuration ?? []) }
                     if notification.state == .looking, context.committed.isVoter(server) {
@@ -94,6 +96,15 @@ extension QuorumPeer {
             election.abstain(context)
             return nil
         }
+    }
+
+    /// Whether this server has no vote, and a configuration lists its id at another address.
+    ///
+    /// The first notification on a link can be one for a former server with this id, on another host.
+    private func misplacesJoiner(_ membership: Membership?) -> Bool {
+        guard let listed = membership?.member(settings.myID) else { return false }
+        return !context.committed.isVoter(settings.myID)
+            && listed.electionEndpoints != context.ownElection
     }
 
     /// Takes over a newer configuration that is in force, while this server looks for a leader.
