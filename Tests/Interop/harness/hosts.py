@@ -43,6 +43,7 @@ class Hosts:
         self.key = self.folder / "key"
         self.all = {}
         self.processes = {}
+        self.moved = {}
         try:
             run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key)
             run("ip", "link", "add", f"{self.mark}b", "type", "bridge")
@@ -57,7 +58,15 @@ class Hosts:
             self.add(number)
 
     def address(self, number):
-        return f"{self.network}.{number}"
+        return f"{self.network}.{self.moved.get(number, number)}"
+
+    def readdress(self, number, last):
+        """Switches a host off, and gives its address another last number."""
+        self.crash(number)
+        self.inside(number, "ip", "address", "flush", "dev", "eth0")
+        self.moved[number] = last
+        self.inside(number, "ip", "address", "add", f"{self.address(number)}/24", "dev", "eth0")
+        self.configure(number, {})
 
     @property
     def login(self):

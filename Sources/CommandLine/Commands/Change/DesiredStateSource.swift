@@ -1,5 +1,6 @@
 import Configuration
 import Ensembles
+import Formats
 import Messages
 import Reconciler
 import Runtimes
@@ -109,6 +110,11 @@ struct DesiredStateSource {
             try options.refuseCredential(for: folder)
             if isExclusive { try folder.correctLogin(from: spec) }
             let lock = try lock(folder)
+            if isExclusive {
+                try AddressChange(of: folder, to: spec)?.requireOldAddresses(or: [
+                    ShellWord.quoted(path)
+                ])
+            }
             var desired = try DesiredState(folder)
             try desired.adopt(spec)
             for note in desired.notes { Program.note(note) }

@@ -53,6 +53,10 @@ struct UpCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "With --detach: leave a supervisor that restarts servers that die.")
     var supervise = false
 
+    @Flag(
+        name: .long, help: "Start a stopped ensemble, with all its disks, at the spec's addresses.")
+    var newAddresses = false
+
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
 
@@ -141,6 +145,7 @@ struct UpCommand: AsyncParsableCommand {
     private func start(
         _ wanted: EnsembleSpec?, in folder: EnsembleFolder
     ) throws -> (ManagedEnsemble, started: [Int]) {
+        try changeAddresses(wanted, in: folder)
         var chosen = try choose(wanted, in: folder)
         let wished = chosen.spec.servers
         if let taken = chosen.resumption?.taken, !taken.isEmpty {
@@ -184,6 +189,17 @@ struct UpCommand: AsyncParsableCommand {
             )
         }
         return (chosen, started)
+    }
+
+    private func changeAddresses(_ wanted: EnsembleSpec?, in folder: EnsembleFolder) throws {
+        guard let named = try wanted ?? folder.load(),
+            let change = try AddressChange(
+                of: folder, to: listen.flatMap(HostName.listenAddress).map(named.listening) ?? named
+            )
+        else { return }
+        if newAddresses { return try change.perform() }
+        let words = (spec.map { [$0] } ?? []) + (listen.map { ["--listen", $0] } ?? [])
+        try change.requireOldAddresses(or: words.map(ShellWord.quoted))
     }
 
     /// Returns the ensemble's folder, which may not exist yet.
