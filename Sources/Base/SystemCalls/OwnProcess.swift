@@ -152,6 +152,18 @@ package enum OwnProcess {
         else { throw .last }
     }
 
+    /// Lets a process of root run `body` with the rights of a user; it leaves its other groups for good.
+    package static func acting<Result>(as user: UserAccount, _ body: () throws -> Result) throws
+        -> Result
+    {
+        let group = getegid()
+        defer { _ = (seteuid(0), setegid(group)) }
+        guard setgroups(0, nil) == 0, setegid(user.group) == 0, seteuid(user.id) == 0 else {
+            throw SystemError.last
+        }
+        return try body()
+    }
+
     /// Replaces this process with a program of the search path; returns only if that fails.
     ///
     /// The program inherits which signals are ignored, and which are blocked.
@@ -209,6 +221,7 @@ package enum OwnMachine {
 package struct UserAccount: Sendable {
     package let name: String
     package let id: UInt32
+    package let group: UInt32
     package let home: String
 
     package init?(named name: String) { unsafe self.init(getpwnam(name)?.pointee) }
@@ -219,6 +232,7 @@ package struct UserAccount: Sendable {
         guard let entry = unsafe entry else { return nil }
         name = unsafe String(cString: entry.pw_name)
         id = unsafe entry.pw_uid
+        group = unsafe entry.pw_gid
         home = unsafe String(cString: entry.pw_dir)
     }
 

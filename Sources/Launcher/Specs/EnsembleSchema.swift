@@ -31,6 +31,10 @@ package enum EnsembleSchema {
               ],
               "default": "process"
             },
+            "serviceUser": {
+              "type": "boolean",
+              "description": "Whether servers on hosts run as a user of their own."
+            },
             "supervise": {
               "type": "boolean",
               "description": "Whether a supervisor stays in the background and restarts servers."
@@ -84,6 +88,10 @@ package enum EnsembleSchema {
                 "identity": {
                   "type": "string",
                   "description": "A file with the key."
+                },
+                "sudo": {
+                  "type": "boolean",
+                  "description": "Whether the user becomes root by sudo."
                 },
                 "directory": {
                   "type": "string",

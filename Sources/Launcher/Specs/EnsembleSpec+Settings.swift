@@ -7,6 +7,7 @@ extension EnsembleSpec {
         spec.config = wanted.config
         spec.image = wanted.image
         spec.tls = wanted.tls
+        spec.serviceUser = wanted.serviceUser
         spec = spec.reached(like: wanted)
         for place in spec.servers.indices {
             let id = spec.servers[place].id

@@ -18,6 +18,8 @@ package struct EnsembleSpec: Equatable, Sendable {
     package var isCount = false
     /// The key `supervise`; nil leaves an existing ensemble as it is.
     package var supervise: Bool?
+    /// Whether servers on hosts run as a user of their own; nil leaves an existing ensemble as it is.
+    package var serviceUser: Bool?
     /// When and where the supervisor replaces a lost server; nil if it never does.
     package var repair: RepairSpec?
     /// The address at which the servers listen for clients, administrators and monitors.
@@ -58,6 +60,8 @@ package struct EnsembleSpec: Equatable, Sendable {
 package struct SSHSettings: Equatable, Sendable {
     /// The user; nil for the default of ssh.
     package var user: String?
+    /// Whether the user becomes root by sudo.
+    package var sudo = false
     /// The port; nil for the default of ssh.
     package var port: Int?
     /// The file with the private key; nil for the default of ssh.
@@ -93,6 +97,7 @@ extension EnsembleSpec {
             }
         }
         spec.supervise = supervise ?? known.supervise
+        spec.serviceUser = serviceUser ?? known.serviceUser
         spec.listen = listen ?? known.listen
         spec.portBase = portBase ?? known.portBase
         spec.tls = tls ?? known.tls

@@ -56,7 +56,9 @@ package struct SpecDifference: Equatable, Sendable {
             let listen = SettingChange(
                 "listen", old.listenAddress(of: before), new.listenAddress(of: server))
             let tls = SettingChange("tls", old.tls?.text ?? "off", new.tls?.text ?? "off")
-            let keys = settings + [image, listen, tls].filter { $0.old != $0.new }
+            let user = SettingChange(
+                "serviceUser", old.serviceUser?.description, new.serviceUser?.description)
+            let keys = settings + [image, listen, tls, user].filter { $0.old != $0.new }
             let supervision = [
                 SettingChange("supervise", old.supervise?.description, new.supervise?.description),
                 SettingChange("repair", old.repair?.json.text, new.repair?.json.text),
@@ -143,6 +145,7 @@ extension SSHSettings {
         let all: [(SpecDifference.Kind, SettingChange)] = [
             (.directory, SettingChange("ssh directory", old.directory, new.directory)),
             (.reach, SettingChange("ssh user", old.user, new.user)),
+            (.reach, SettingChange("ssh sudo", "\(old.sudo)", "\(new.sudo)")),
             (
                 .reach,
                 SettingChange("ssh port", old.port.map { "\($0)" }, new.port.map { "\($0)" })

@@ -6,7 +6,7 @@ import YAML
 package enum SpecParser {
     package static let keys = [
         "version", "ensemble", "runtime", "docker", "ssh", "supervise", "repair", "listen", "ports",
-        "tls", "config", "servers", "backup",
+        "tls", "config", "servers", "backup", "serviceUser",
     ]
     package static let serverKeys = [
         "id", "host", "clientHost", "listen", "role", "ports", "dataDir", "dataLogDir", "group",
@@ -66,6 +66,7 @@ package enum SpecParser {
         let image = reader.image(fields["docker"], runtime)
         let backup = reader.backup(fields["backup"], runtime)
         let ssh = reader.ssh(fields["ssh"], runtime)
+        let serviceUser = reader.serviceUser(fields["serviceUser"], runtime)
         let tls = reader.tls(fields["tls"], runtime, configs: servers.map { config + $0.config })
         if runtime == .docker { SpecReader.name(&servers, in: named) }
         let sorted = reader.problems.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
@@ -79,7 +80,7 @@ package enum SpecParser {
         spec.portBase = reader.portBase
         spec.backup = backup
         spec.image = image
-        spec.ssh = ssh
+        (spec.ssh, spec.serviceUser) = (ssh, serviceUser)
         spec.tls = tls
         if case .scalar = fields["servers"]?.content { spec.isCount = true }
         return (spec, problems)

@@ -3,7 +3,9 @@
 package import YAML
 
 extension SpecReader {
-    private static let sshKeys = ["user", "port", "identity", "directory", "binary", "options"]
+    private static let sshKeys = [
+        "user", "sudo", "port", "identity", "directory", "binary", "options",
+    ]
 
     /// Reads the image of the containers.
     package mutating func image(_ node: YAMLNode?, _ runtime: RuntimeKind) -> String? {
@@ -24,6 +26,7 @@ extension SpecReader {
         }
         var settings = SSHSettings()
         settings.user = word(fields["user"], "user")
+        settings.sudo = flag(fields["sudo"], "sudo") ?? false
         settings.port = integer(fields["port"], "port", in: 1...65535)
         settings.binary = text(fields["binary"], "binary")
         settings.identity = text(fields["identity"], "identity")
@@ -40,6 +43,12 @@ extension SpecReader {
             }
         }
         return settings
+    }
+
+    mutating func serviceUser(_ node: YAMLNode?, _ runtime: RuntimeKind) -> Bool? {
+        guard let node, runtime != .ssh else { return flag(node, "serviceUser") }
+        note("serviceUser has an effect only with runtime: ssh", at: node, severity: .warning)
+        return nil
     }
 
     /// Gives containers host names, by which they reach each other.

@@ -9,6 +9,7 @@ extension EnsembleSpec {
         lines.append("runtime: \(runtime)")
         if let image { lines.append("docker: {image: \(SpecText.scalar(image))}") }
         if let ssh { lines.append("ssh: \(SpecText.json(ssh).text)") }
+        if let serviceUser { lines.append("serviceUser: \(serviceUser)") }
         if let supervise { lines.append("supervise: \(supervise)") }
         if let repair { lines.append("repair: \(repair.json.text)") }
         if let listen { lines.append("listen: \(SpecText.scalar(listen))") }
@@ -32,6 +33,7 @@ extension EnsembleSpec {
                 JSONValue.Field("docker", .fields(["image": .string(image)])))
         }
         if let ssh { fields.append(JSONValue.Field("ssh", SpecText.json(ssh))) }
+        if let serviceUser { fields.append(JSONValue.Field("serviceUser", .bool(serviceUser))) }
         if let supervise { fields.append(JSONValue.Field("supervise", .bool(supervise))) }
         if let repair { fields.append(JSONValue.Field("repair", repair.json)) }
         if let listen { fields.append(JSONValue.Field("listen", .string(listen))) }
@@ -96,6 +98,7 @@ private enum SpecText {
     static func json(_ settings: SSHSettings) -> JSONValue {
         var fields: [JSONValue.Field] = []
         if let user = settings.user { fields.append(JSONValue.Field("user", .string(user))) }
+        if settings.sudo { fields.append(JSONValue.Field("sudo", .bool(true))) }
         if let port = settings.port { fields.append(JSONValue.Field("port", .integer(port))) }
         let texts = [("identity", settings.identity), ("binary", settings.binary)]
         for case (let key, let text?) in texts {

@@ -1,14 +1,16 @@
 // The findings about the supervisor and the zones.
 
-import Ensembles
+package import Ensembles
 import Messages
+import ServerHosts
 import ServerProbes
 import Specs
 import Supervision
 
 extension Doctor {
     static func supervision(of ensemble: ManagedEnsemble) -> [Finding] {
-        var findings = zones(of: ensemble.spec) + unknownSpares(of: ensemble.spec)
+        var findings =
+            services(of: ensemble) + zones(of: ensemble.spec) + unknownSpares(of: ensemble.spec)
         if ensemble.spec.repair?.spares.isEmpty == false,
             let desired = try? DesiredState(ensemble.folder),
             desired.spec.servers.allSatisfy({ desired.spares(for: $0.id).isEmpty })
@@ -36,6 +38,30 @@ extension Doctor {
                 ))
         }
         return findings
+    }
+
+    /// Returns what the servers lack as services of their hosts.
+    package static func services(of ensemble: ManagedEnsemble) -> [Finding] {
+        let boots = ensemble.servers.map(\.boot)
+        if boots.contains(.needsRoot) {
+            return [
+                Finding(
+                    "no-start-at-boot", .hint,
+                    "the hosts do not start the servers at boot, because the login is not root",
+                    preparation:
+                        "write 'sudo: true' under ssh, and 'serviceUser: true', into the spec, then: ",
+                    remedy: "\(run: .apply, "SPEC")")
+            ]
+        }
+        guard ensemble.spec.serviceUser == nil, boots.allSatisfy({ $0 == .systemd }) else {
+            return []
+        }
+        return [
+            Finding(
+                "runs-as-root", .hint, "the servers run as root",
+                preparation: "write 'serviceUser: true' into the spec, then: ",
+                remedy: "\(run: .apply, "SPEC")")
+        ]
     }
 
     static func unknownSpares(of spec: EnsembleSpec) -> [Finding] {

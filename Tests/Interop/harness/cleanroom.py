@@ -14,6 +14,10 @@ UBUNTU = places.TOOLS / "ubuntu-22.04"
 OLDEST = places.TOOLS / "glibc-2.34"
 # The packages of Debian's cron. A test that needs it installs them.
 CRON = places.TOOLS / "debian-cron"
+# The same for sudo and ssh, with the libraries that they need.
+LOGIN = places.TOOLS / "debian-login"
+PACKAGES = {CRON: "cron cron-daemon-common",
+            LOGIN: "sudo openssh-client openssh-server libwrap0 libnsl2 libtirpc3 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1"}
 DEBOOTSTRAP = ("debootstrap", "--variant=minbase", "--include=systemd-sysv,dbus")
 PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # A new copy of $BASE in the working directory. What changes there is in memory, and gone with the mount namespace. FOLDERS
@@ -44,11 +48,12 @@ def prepare():
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not BASE.exists():
             download()
-        if not CRON.exists():
-            unfinished = CRON.with_name("debian-cron-unfinished")
-            unfinished.mkdir(exist_ok=True)
-            subprocess.run(["apt-get", "download", "cron", "cron-daemon-common"], cwd=unfinished, check=True)
-            unfinished.rename(CRON)
+        for folder, names in PACKAGES.items():
+            if not folder.exists():
+                unfinished = folder.with_name(f"{folder.name}-unfinished")
+                unfinished.mkdir(exist_ok=True)
+                subprocess.run(["apt-get", "download", *names.split()], cwd=unfinished, check=True)
+                unfinished.rename(folder)
 
 
 def download():

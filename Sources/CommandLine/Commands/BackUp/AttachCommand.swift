@@ -29,6 +29,9 @@ struct AttachCommand: ParsableCommand {
     @Flag(name: .long, help: "If the key is lost: adopt the servers of the spec, without their CA.")
     var withoutKey = false
 
+    @Flag(name: .long, help: "With USER@HOST: become root there by sudo.")
+    var sudo = false
+
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
 
@@ -75,6 +78,7 @@ struct AttachCommand: ParsableCommand {
         if isBackup { return try attachment.attach(backup: Files.absolute(source)) }
         guard let spec else {
             var ssh = SSHSettings()
+            ssh.sudo = sudo
             let parts = source.split(separator: "@").map(String.init)
             if parts.count > 1 { ssh.user = parts.dropLast().joined(separator: "@") }
             return try attachment.attach(hosts: [parts.last ?? ""], ssh, name: ensemble.name)

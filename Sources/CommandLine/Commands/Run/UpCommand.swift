@@ -4,6 +4,7 @@ import EnsembleDoctor
 import Ensembles
 import Formats
 import Messages
+import ServerHosts
 import Specs
 import Supervision
 import SystemCalls
@@ -113,6 +114,9 @@ struct UpCommand: AsyncParsableCommand {
                 )
             }
             chosen.noteUnfinishedChange()
+            for finding in Doctor.services(of: chosen) {
+                Program.note("\(finding.text). To change that, \(finding.remedy)" as Message)
+            }
             try makeCurrent(chosen.folder.name)
             CommandHints.concern(folder.name, in: ensemble.place.home)
             if detach { try folder.adjustSupervisor() }
@@ -270,6 +274,11 @@ struct UpCommand: AsyncParsableCommand {
             try folder.claimHosts(of: spec, file: self.spec.map(ShellWord.quoted) ?? "SPEC")
             if let count, count % 2 == 0 { Program.note(EnsembleSpec.costOfEven(count)) }
             spec = spec.closedByDefault()
+            if spec.serviceUser == nil,
+                ServerFolder.all(of: spec, in: folder.path).allSatisfy(\.fitsServiceUser)
+            {
+                spec.serviceUser = true
+            }
         }
         if supervise { spec.supervise = true }
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)

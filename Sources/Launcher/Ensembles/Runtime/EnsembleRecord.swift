@@ -11,6 +11,7 @@ package enum EnsembleRecord {
         var lines = ["runtime \(spec.runtime)"]
         if let image = spec.image { lines.append("image \(image)") }
         if let ssh = spec.ssh { lines += text(of: ssh) }
+        if let user = spec.serviceUser { lines.append("serviceUser \(user)") }
         if let supervise = spec.supervise { lines.append("supervise \(supervise)") }
         if let repair = spec.repair { lines.append("repair \(repair.json.text)") }
         if let backup = spec.backup { lines.append("backup " + backup.json.text) }
@@ -44,6 +45,7 @@ package enum EnsembleRecord {
     private static func text(of ssh: SSHSettings) -> [String] {
         var lines = ["ssh directory=\(ssh.directory)"]
         if let user = ssh.user { lines.append("ssh user=\(user)") }
+        if ssh.sudo { lines.append("ssh sudo=true") }
         if let binary = ssh.binary { lines.append("ssh binary=\(binary)") }
         if let port = ssh.port { lines.append("ssh port=\(port)") }
         if let identity = ssh.identity { lines.append("ssh identity=\(identity)") }
@@ -55,6 +57,7 @@ package enum EnsembleRecord {
         switch entry.key {
         case "directory": ssh.directory = entry.value
         case "user": ssh.user = entry.value
+        case "sudo": ssh.sudo = entry.value == "true"
         case "port": ssh.port = Int(entry.value)
         case "identity": ssh.identity = entry.value
         case "binary": ssh.binary = entry.value
@@ -80,6 +83,7 @@ package enum EnsembleRecord {
         }
         switch words[0] {
         case "runtime": spec.runtime = RuntimeKind(rawValue: String(words[1])) ?? .process
+        case "serviceUser": spec.serviceUser = words[1] == "true"
         case "supervise": spec.supervise = words[1] == "true"
         case "repair": spec.repair = RepairSpec.parse(String(line.dropFirst("repair ".count)))
         case "backup":

@@ -74,6 +74,7 @@ extension EnsembleFolder {
                     + "into the spec, and type the same again")
         }
         var spec = spec
+        spec.serviceUser = newest.hasStartedAsServiceUser ? true : nil
         for (place, server) in ServerFolder.all(of: spec, in: path).enumerated() {
             spec.servers[place] = server.asConfigured(
                 members.first { $0.id.number == server.server.id })

@@ -91,6 +91,7 @@ package struct ServerFolder: Sendable {
         try fileSystem.makeDirectory(path)
         try fileSystem.makeDirectory(dataDirectory)
         if let logs = server.dataLogDir { try fileSystem.makeDirectory(logs) }
+        try setOwner()
         try AtomicFile.write(
             Array("\(server.id)\n".utf8), to: dataDirectory + "/myid", in: fileSystem)
         let own = try membersOfServer(in: fileSystem)
@@ -180,10 +181,13 @@ package struct ServerFolder: Sendable {
         return SettingChange.between(stamp: "", source(server.binary))
     }
 
-    /// Returns the lines of the stamp for the roll and for the binary or image.
+    /// Returns the lines of the stamp for the roll, the user, and the binary or image.
     private func source(_ image: String?) -> String {
         let roll = "roll=\(server.rollMark ?? "")\n"
-        guard spec.runtime == .docker else { return "binary=\(server.binary ?? "")\n" + roll }
+        let user = spec.serviceUser == true ? Self.userStamp : ""
+        guard spec.runtime == .docker else {
+            return "binary=\(server.binary ?? "")\n" + roll + user
+        }
         return "image=\(image ?? "")\n" + roll
     }
 

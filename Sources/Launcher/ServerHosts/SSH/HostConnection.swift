@@ -65,7 +65,7 @@ package struct HostConnection: ~Copyable {
         _ words: [String], _ program: HostProgram, _ host: String,
         seconds: Double = timeoutSeconds
     ) throws(Refusal) -> ChildProgram {
-        let command = HostProgram.shell(
+        let command = program.command(
             "exec \(HostProgram.quoted(program.remotePath)) host-service")
         return try greeted(words + [command], seconds: seconds)
     }
@@ -168,6 +168,12 @@ package struct HostProgram {
     var path: String
     /// The path on a host.
     var remotePath: String
+    private var needsSudo = false
+
+    init(_ path: String? = nil, _ settings: SSHSettings) {
+        self.init(path ?? settings.binary ?? SSHHost.ownProgram, directory: settings.directory)
+        needsSudo = settings.sudo
+    }
 
     package init(_ path: String, directory: String) {
         self.path = path
@@ -187,6 +193,20 @@ package struct HostProgram {
     /// The shell can be any, because all of them accept a word in single quotes.
     static func shell(_ command: String) -> String { "exec sh -c \(quoted(command))" }
 
+    /// Returns the same with the rights that the program needs.
+    func command(_ script: String) -> String {
+        needsSudo ? "exec sudo -n sh -c \(Self.quoted(script))" : Self.shell(script)
+    }
+
+    /// A command that fails, and says why, if the program can neither be found nor be copied.
+    var folderCheck: String {
+        command(
+            "path=\(Self.quoted(remotePath)); [ -x \"$path\" ] && exit; "
+                + "until [ -e \"$path/\" ]; do path=${path%/*}; done; [ -w \"$path/\" ] || { "
+                + "echo \"this user may not write to $path. Write 'sudo: true' or another directory under ssh in the spec\" >&2; exit 1; }"
+        )
+    }
+
     /// Copies the program to the host.
     ///
     /// Several launchers can do this at once.
@@ -199,7 +219,7 @@ package struct HostProgram {
         let target = HostProgram.quoted(remotePath)
         let folder = HostProgram.quoted(String(remotePath.prefix(upTo: lastSlash)))
         // With SELinux, systemd starts no program below /var/lib without this label.
-        let command = HostProgram.shell(
+        let command = command(
             kindCheck
                 + "umask 022; mkdir -p \(folder) && cat > \(target).$$ && chmod 755 \(target).$$ && "
                 + "{ chcon -t bin_t \(target).$$ 2>/dev/null; mv -f \(target).$$ \(target); }")
@@ -213,8 +233,8 @@ package struct HostProgram {
         }
         guard result.code == 0 else {
             throw LauncherError(
-                "\(host): the program cannot be copied to \(remotePath): \(result.complaint). Name "
-                    + "a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
+                "\(host): the program cannot be copied to \(remotePath): \(result.complaint). Add "
+                    + "'sudo: true' under ssh, or name a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
             )
         }
     }

@@ -44,10 +44,12 @@ package struct HostService {
     func answer(_ question: HostMessage) -> HostMessage {
         let words = question.words
         do {
-            if let answer = try file(words, question.payload) { return answer }
+            // The doctor's test file is inside of the named directory.
+            let path = (words.dropFirst().first ?? "") + (words.first == "inspect" ? "/" : "")
+            let work = { try file(words, question.payload) ?? examine(words) }
+            if let answer = try ServiceUser.acting(on: path, work) { return answer }
             if let answer = try server(words) { return answer }
             if let answer = try locks.answer(words) { return HostMessage(words: ["ok"] + answer) }
-            if let answer = examine(words) { return answer }
             if let answer = try other(question) { return answer }
             return HostMessage(words: ["no", "failed", "unknown command \(words.first ?? "")"])
         } catch let error as StorageError {
@@ -134,6 +136,16 @@ package struct HostService {
                 let process = LocalProcess(path: words[1], id: id)
                 try process.start(words[3], [], adding: Array(words.dropFirst(4)))
             }
+            return HostMessage(words: ["ok"])
+        case ("boot", 1):
+            let boot: ServerFolder.Boot = SystemdService.isThere ? .systemd : .needsRoot
+            return HostMessage(words: ["ok", SystemdService.isRunning ? boot.rawValue : ""])
+        case ("fitsuser", 2...):
+            let obstacle = ServiceUser.obstacle(words[1], data: Array(words.dropFirst(2)))
+            return HostMessage(words: ["ok", obstacle == nil ? "1" : "0"])
+        case ("touser", 2...), ("toroot", 2...):
+            try ServiceUser.hand(
+                words[1], data: Array(words.dropFirst(2)), toUser: words[0] == "touser")
             return HostMessage(words: ["ok"])
         case ("dismantle", 3):
             guard let id = Int(words[2]) else { return nil }

@@ -36,7 +36,7 @@ extension SSHHost {
     /// Copies the program of a server to the host if it is not there, and returns its path on the host.
     func installProgram(of folder: ServerFolder) throws -> String {
         let path = folder.server.binary ?? settings.binary ?? SSHHost.ownProgram
-        var program = HostProgram(path, directory: settings.directory)
+        var program = HostProgram(path, settings)
         let kept = FileStatus(path) == nil ? folder.keptProgram : nil
         if let name = kept?.path.split(separator: "/").last {
             program.path = folder.launcherPath + "/program.tmp"

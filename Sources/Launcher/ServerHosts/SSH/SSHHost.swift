@@ -39,6 +39,7 @@ package final class SSHHost: ServerHost {
             return made
         }
     }
+    private var program: HostProgram { HostProgram(nil, settings) }
     package var isRemote: Bool { true }
     package var clientHost: String? { nil }
     package var reservesPorts: PortUse { .elsewhere }
@@ -66,7 +67,9 @@ package final class SSHHost: ServerHost {
 
     /// Nothing is copied to the host for this.
     package var obstacle: String? {
-        let result = Command.run(HostConnection.ssh(host, settings) + ["true"], seconds: 10)
+        let result = Command.run(
+            HostConnection.ssh(host, settings) + [program.folderCheck], seconds: 10)
+        if result.code == 1 { return "\(host): \(result.complaint)" }
         return result.code == 0 ? nil : "\(host) cannot be reached: \(result.complaint)"
     }
 
@@ -115,8 +118,6 @@ package final class SSHHost: ServerHost {
             }
             state.triedAt = now
             do throws(LauncherError) {
-                let path = settings.binary ?? SSHHost.ownProgram
-                let program = HostProgram(path, directory: settings.directory)
                 state.connection = try HostConnection(host, settings, program: program)
                 state.problem = nil
             } catch {
@@ -170,10 +171,8 @@ package final class SSHHost: ServerHost {
     }
 
     package func command(_ words: [String], beside folder: ServerFolder) -> [String] {
-        let program = HostProgram(
-            settings.binary ?? SSHHost.ownProgram, directory: settings.directory)
         let line = ([program.remotePath] + words).map(HostProgram.quoted).joined(separator: " ")
-        return HostConnection.ssh(host, settings) + [HostProgram.shell("exec " + line)]
+        return HostConnection.ssh(host, settings) + [program.command("exec " + line)]
     }
 
     package func usage(of folder: ServerFolder, _ pid: Int32) -> ProcessUsage? {

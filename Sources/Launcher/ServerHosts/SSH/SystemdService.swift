@@ -16,18 +16,35 @@ package struct SystemdService {
     }
 
     /// Whether systemd runs this machine, and this user may control it.
-    static var isThere: Bool {
-        let isRunning = (try? POSIXFileSystem().exists("/run/systemd/system")) ?? false
-        return isRunning && OwnProcess.user == 0
-    }
+    static var isThere: Bool { isRunning && OwnProcess.user == 0 }
+
+    static var isRunning: Bool { FileStatus("/run/systemd/system") != nil }
+
+    /// Those of the package's unit; a test compares them.
+    private static let restrictions = """
+        ProtectSystem=yes
+        NoNewPrivileges=yes
+        CapabilityBoundingSet=
+        PrivateDevices=yes
+        ProtectClock=yes
+        ProtectControlGroups=yes
+        ProtectHostname=yes
+        ProtectKernelLogs=yes
+        ProtectKernelModules=yes
+        ProtectKernelTunables=yes
+        LockPersonality=yes
+        MemoryDenyWriteExecute=yes
+        RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
+        RestrictNamespaces=yes
+        RestrictRealtime=yes
+        RestrictSUIDSGID=yes
+        SystemCallArchitectures=native
+        """
 
     /// Throws if this host ends all processes of a user at logout, because ssh logs out after each
     /// command.
     package static func requireLastingProcesses() throws(LauncherError) {
-        guard OwnProcess.user != 0, (try? POSIXFileSystem().exists("/run/systemd/system")) ?? false
-        else {
-            return
-        }
+        guard OwnProcess.user != 0, isRunning else { return }
         let answer = Command.run(
             [
                 "busctl", "get-property", "org.freedesktop.login1", "/org/freedesktop/login1",
@@ -81,13 +98,23 @@ package struct SystemdService {
     /// Returns the text of the unit.
     ///
     /// Before version 240 systemd cannot append to a file, so the server writes its log itself.
-    func text(_ binary: String, _ variables: [String], version: Int = 240) -> String {
+    func text(_ binary: String, _ variables: [String], version: Int = 240, asUser: Bool = false)
+        -> String
+    {
         let log = path + "/server.log"
-        let appends = version >= 240
+        let appends = version >= 240 && !asUser
         var all = variables + ["AVIARY_PID_FILE=\(path)/server.pid"]
-        if !appends { all.append("AVIARY_LOG_FILE=\(log)") }
+        if !appends, !asUser { all.append("AVIARY_LOG_FILE=\(log)") }
         let environment = all.map { "Environment=\(SystemdText.quoted($0))\n" }.joined()
         let output = appends ? "append:" + log.replacing("%", with: "%%") : "journal"
+        let (program, folder) = (SystemdText.quoted(binary), SystemdText.quoted(path))
+        // systemd would open the log as root, in a folder of the user.
+        let restricted = """
+            /bin/sh -c 'exec "$$0" server "$$1/zoo.cfg" >>"$$1/server.log" 2>&1' \(program) \(folder)
+            User=\(ServiceUser.name)
+            \(Self.restrictions)
+            """
+        let plain = "\(program) server \(SystemdText.quoted(path + "/zoo.cfg"))"
         return """
             \(SystemdService.mark)
             [Unit]
@@ -96,7 +123,7 @@ package struct SystemdService {
             Wants=network-online.target
 
             [Service]
-            ExecStart=\(SystemdText.quoted(binary)) server \(SystemdText.quoted(path + "/zoo.cfg"))
+            ExecStart=\(asUser ? restricted : plain)
             \(environment)StandardOutput=\(output)
             StandardError=inherit
             Restart=on-failure
@@ -122,7 +149,9 @@ package struct SystemdService {
         }
         let version = SystemdService.version(Command.run(["systemctl", "--version"]).output)
         try AtomicFile.write(
-            Array(text(binary, variables, version: version ?? 240).utf8), to: file,
+            Array(
+                text(binary, variables, version: version ?? 240, asUser: ServiceUser.owns(path))
+                    .utf8), to: file,
             in: POSIXFileSystem())
         try tell(["daemon-reload"])
         try tell(["reset-failed", name], mayFail: true)

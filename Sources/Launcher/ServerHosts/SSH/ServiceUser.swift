@@ -1,0 +1,90 @@
+import Messages
+import Storage
+import SystemCalls
+
+/// The user of the servers, on a host where this program runs as root.
+///
+/// The owner of a server's folder decides who runs the server. The programs and the record stay root's.
+enum ServiceUser {
+    static let name = "aviaryzk"
+    /// The beginnings of the names in a data directory.
+    private static let dataNames = [
+        "version-2", "myid", "initialize", "identity", "aviary-", ".aviary-", "before-re",
+        "restoring",
+        "recovering", "replaced-by-recovery", "acceptLoss", "lost+found",
+    ]
+
+    private static var account: UserAccount? {
+        OwnProcess.user == 0 ? UserAccount(named: name) : nil
+    }
+
+    static func owns(_ path: String) -> Bool {
+        account.map { FileStatus(path)?.owner == $0.id } ?? false
+    }
+
+    /// Returns the user if it has a folder above this path.
+    private static func owner(above path: String) -> UserAccount? {
+        guard let account else { return nil }
+        let folders = path.indices.filter { path[$0] == "/" }.map { String(path[...$0]) }
+        return folders.contains { FileStatus($0)?.owner == account.id } ? account : nil
+    }
+
+    /// Works on a path as its owner: the server can then read new files, and its links give it no rights.
+    static func acting<Result>(on path: String, _ body: () throws -> Result) throws -> Result {
+        guard let user = owner(above: path) else { return try body() }
+        return try OwnProcess.acting(as: user, body)
+    }
+
+    /// Returns why the user cannot get the folder of a server, or its data directories.
+    static func obstacle(_ folder: String, data: [String]) -> String? {
+        guard SystemdService.isThere else { return "the host needs systemd, and root or sudo" }
+        for path in [folder] + data where !owns(path) {
+            if path.hasPrefix("/usr/") { return "its unit makes /usr read-only" }
+            var above = path.indices.filter { path[$0] == "/" }.map { String(path[...$0]) }
+            // `hand` opens the ensemble's folder.
+            if path == folder { above = above.dropLast() }
+            if let closed = above.first(where: { (FileStatus($0)?.mode ?? 1) & 1 == 0 && !owns($0) }
+            ) {
+                return "other users cannot enter \(closed)"
+            }
+            let names = path == folder ? [] : (try? POSIXFileSystem().list(path)) ?? []
+            let other = names.first {
+                !dataNames.contains(where: $0.hasPrefix) && !data.contains("\(path)/\($0)")
+            }
+            if let other { return "\(path) has other files too, such as \(other)" }
+        }
+        return nil
+    }
+
+    /// Gives the files of a stopped server to the user, or back to root.
+    static func hand(_ folder: String, data: [String], toUser: Bool) throws {
+        if toUser {
+            if let reason = obstacle(folder, data: data) {
+                throw LauncherError(
+                    "cannot be given to the user \(name): \(reason). Correct that, or write 'serviceUser: false' into the spec"
+                )
+            }
+            if account == nil {
+                try run(
+                    "useradd", "--system", "--user-group", "--home-dir", "/nonexistent", "--shell",
+                    "/usr/sbin/nologin", name)
+            }
+            try open(folder + "/..")
+        }
+        for path in ([folder] + data).sorted()
+        where owner(above: path) == nil && (toUser || owns(path)) {
+            try run("chown", "-hR", toUser ? name + ":" : "0:0", Files.resolved(path) ?? path)
+        }
+    }
+
+    /// Lets the user, and no other one, pass through the ensemble's folder.
+    private static func open(_ ensemble: String) throws {
+        try run("chgrp", name, ensemble)
+        try Files.setMode(0o710, of: ensemble)
+    }
+
+    private static func run(_ words: String...) throws(LauncherError) {
+        let result = Command.run(["env", "PATH=/usr/sbin:/usr/bin:/sbin:/bin"] + words)
+        guard result.code == 0 else { throw LauncherError("\(words[0]): \(result.complaint)") }
+    }
+}
