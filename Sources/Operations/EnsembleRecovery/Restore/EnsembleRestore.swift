@@ -113,7 +113,7 @@ package struct EnsembleRestore {
     func findSource() throws -> RestoreSource {
         do {
             let source =
-                try data.map { try RestoreSource($0, to: moment, output) }
+                try data.map { try former($0) ?? RestoreSource($0, to: moment, output) }
                 ?? RestoreSource.known(to: findEnsemble(), moment, output)
             source.tell(about: moment, output)
             return source
@@ -121,6 +121,13 @@ package struct EnsembleRestore {
             // Such an error has nothing to do with the rights of the user.
             throw LauncherError("\(error.path) \(error.message)")
         }
+    }
+
+    private func former(_ path: String) -> RestoreSource? {
+        guard path.contains("before-restore-"), FileStatus(path) == nil,
+            let found = try? findEnsemble()
+        else { return nil }
+        return RestoreSource.former(path, of: found, to: moment, output)
     }
 
     /// Refuses the data of another ensemble for one that has data, unless the user has allowed it.

@@ -51,6 +51,35 @@ struct RestoreSource {
         restoration = try Restoration(place, to: moment)
     }
 
+    /// Reads what a restore has put away on the servers; nil if `path` does not name that.
+    static func former(
+        _ path: String, of found: ManagedEnsemble, to moment: Moment?, _ output: RecoveryOutput
+    ) -> RestoreSource? {
+        let name = path.split(separator: "/").last ?? ""
+        let sources = found.servers.compactMap { files -> RestoreSource? in
+            let (folder, fileSystem) = (
+                "\(files.dataDirectory)/\(name)", output.reading(files.fileSystem)
+            )
+            guard (try? fileSystem.exists(folder)) == true else { return nil }
+            do {
+                var place = try DataPlace(at: folder, in: fileSystem)
+                if let logs = files.server.dataLogDir {
+                    place.logs = try DataFile.list(.log, in: "\(logs)/\(name)", of: fileSystem)
+                }
+                return try RestoreSource(
+                    place, named: "\(name) of server \(files.server.id)", of: place.ensemble,
+                    to: moment
+                )
+            } catch {
+                output.note(
+                    "server \(files.server.id) is left out: "
+                        ++ LauncherError(describing: error).message)
+                return nil
+            }
+        }
+        return sources.max { $0.restoration.target < $1.restoration.target }
+    }
+
     /// Chooses the files if the user has named none; without a moment, only a backup counts.
     static func known(to found: ManagedEnsemble, _ moment: Moment?, _ output: RecoveryOutput) throws
         -> RestoreSource
