@@ -31,9 +31,11 @@ extension ChangePlanner {
             else { continue }
             return .step(step)
         }
-        // The port for TLS is in zoo.cfg, so it takes a restart.
+        // These ports are in zoo.cfg, so they take a restart.
+        let keys: Set = ["secureClientPort", "metricsProvider.httpPort"]
         let decision = restart {
-            goal.members.member($0.id) != nil && $0.pending.map(\.key) == ["secureClientPort"]
+            goal.members.member($0.id) != nil && !$0.pending.isEmpty
+                && keys.isSuperset(of: $0.pending.map(\.key))
         }
         guard case .step = decision else { return nil }
         return decision

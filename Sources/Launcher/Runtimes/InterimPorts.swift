@@ -24,6 +24,7 @@ struct InterimPorts {
                 else { continue }
                 interim.ports.client = known.ports.client
                 interim.ports.secureClient = known.ports.secureClient
+                interim.ports.metrics = known.ports.metrics
             } else {
                 let held = heldPorts(beside: server, in: record)
                 // A server with the quorum ports of another one waits until that one has left.
@@ -38,6 +39,7 @@ struct InterimPorts {
                 }
                 interim.ports.client = usable(server.ports.client)
                 interim.ports.secureClient = server.ports.secureClient.map { usable($0) }
+                interim.ports.metrics = server.ports.metrics.map { usable($0) }
             }
             if interim.ports != server.ports { servers.append(interim) }
         }
@@ -55,14 +57,16 @@ struct InterimPorts {
     /// Returns a desired server with the ports of its first start.
     func joiner(_ id: Int) -> ServerSpec? { (servers + wanted.servers).first { $0.id == id } }
 
-    /// Returns the desired spec, without the TLS ports that servers of the record still hold.
+    /// Returns the desired spec, without the TLS and metrics ports that servers of the record still hold.
     func reachable(beside record: EnsembleSpec) -> EnsembleSpec {
         var spec = wanted
         for (place, server) in wanted.servers.enumerated() {
-            guard let port = server.ports.secureClient, let interim = joiner(server.id),
-                heldPorts(beside: server, in: record).contains(port)
-            else { continue }
-            spec.servers[place].ports.secureClient = interim.ports.secureClient
+            for service in [\Ports.secureClient, \.metrics] {
+                guard let port = server.ports[keyPath: service], let interim = joiner(server.id),
+                    heldPorts(beside: server, in: record).contains(port)
+                else { continue }
+                spec.servers[place].ports[keyPath: service] = interim.ports[keyPath: service]
+            }
         }
         return spec
     }

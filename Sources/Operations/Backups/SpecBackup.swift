@@ -1,4 +1,3 @@
-internal import AviaryJute
 internal import DataHistory
 internal import Dispatch
 package import Ensembles
@@ -100,7 +99,8 @@ package final class SpecBackup {
 
     private func publish() {
         guard let spec = try? folder.load(), spec.backup != nil else { return }
-        SpecBackup.write(report.stored.text + "\n", to: folder.backupReportPath, POSIXFileSystem())
+        LauncherFile.writeNote(
+            report.stored.text + "\n", to: folder.backupReportPath, POSIXFileSystem())
         for server in ServerFolder.all(of: spec, in: folder.path) {
             let id = server.server.id
             let writer = writers[id] ?? (DispatchQueue(label: "note"), DispatchGroup())
@@ -109,19 +109,8 @@ package final class SpecBackup {
             let path = server.dataDirectory + "/" + BackupReport.noteName
             writer.queue.async(group: writer.group) {
                 [note = report.note, files = server.fileSystem] in
-                SpecBackup.write(note, to: path, files)
+                LauncherFile.writeNote(note, to: path, files)
             }
-        }
-    }
-
-    /// Replaces a file without a sync, which would delay the log of a server.
-    private static func write(_ text: String, to path: String, _ fileSystem: any FileSystem) {
-        let bytes = Array(text.utf8)
-        do throws(StorageError) {
-            try fileSystem.open(path + ".tmp", .replace).write(bytes.rawSpan, at: 0)
-            try fileSystem.rename(path + ".tmp", to: path)
-        } catch {
-            // The former file stays, so its readers see a lag that grows.
         }
     }
 }

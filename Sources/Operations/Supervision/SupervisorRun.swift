@@ -1,4 +1,5 @@
 import Backups
+import EnsemblePlan
 package import Ensembles
 package import Messages
 import Reconciler
@@ -23,6 +24,7 @@ package final class SupervisorRun {
     private var lock: SupervisorLock?
     private var lease: HostLock?
     private var nextCleanup = 0.0
+    private var nextHeartbeat = 0.0
     private var members: Task<Void, Never>?
 
     /// The ensemble, with the servers of the last pass.
@@ -70,6 +72,11 @@ package final class SupervisorRun {
             if lease != nil { backup.stop() }
             return .allStopped
         case .removed: return .removed
+        }
+        if MonotonicClock.seconds() >= nextHeartbeat {
+            ensemble.folder.writeHeartbeat(
+                areRepairsStopped: ensemble.folder.repairLedger.failure != nil)
+            nextHeartbeat = MonotonicClock.seconds() + 10
         }
         // A change renews certificates itself, and 'down' ends the backup.
         guard !servers.isChanging else { return .active }

@@ -1,8 +1,10 @@
 """The record lives on the hosts and in the backup, and the launcher's folder is a cache."""
 import json
 import os
+import re
 import shutil
 import signal
+import urllib.request
 
 import pytest
 
@@ -288,3 +290,24 @@ def test_the_advice_works_if_the_record_has_missed_a_ca(start, machines, two, tm
     for words in (["attach", spec, "--without-key"], ["tls", "replace-ca"], ["apply"]):
         second.do(*words)
     require_closed(second.addresses(), application(second.do, tmp_path / "shop"))
+
+
+def test_metrics_show_the_supervisor_and_keep_their_port(start, machines, two):
+    first, (spec, _) = two[0], start(f"repair: {{spares: [{{host: {machines.address(4)}}}]}}\n")
+
+    def metric(name):
+        page = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{machines.address(1)}:7000/metrics", timeout=10)
+        return [float(each) for each in re.findall(rf"^supervisor_{name} (.*)", page.read().decode(), re.MULTILINE)]
+    spec.write_text(spec.read_text().replace(", host:", ", ports: {metrics: 7000}, host:"))
+    first.do("apply", spec)
+    first.do("replace", 1)
+    eventually(lambda: metric("repairs_stopped") == [0], 60)
+    (folder(first) / "repairs.json").write_text('{"attempts": [], "failure": "no room"}\n')
+    eventually(lambda: metric("repairs_stopped") == [1], 60)
+    first.switch_off()
+    eventually(lambda: metric("heartbeat_age_seconds")[0] > 13, 60, every=1)
+    assert "spares-used-up" not in codes(first)
+    spec.write_text(spec.read_text().replace(f"{machines.address(3)}}}", f"{machines.address(4)}}}") + "supervise: false\n")
+    first.do("apply", spec)
+    assert "spares-used-up" in codes(first)
+    eventually(lambda: not metric("heartbeat_age_seconds"), 60)

@@ -311,6 +311,8 @@ def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.
         case('early_warnings{job="zookeeper", key="tree"}', "1x10", ["TreeDiffers"]),
         case('backup_lag_seconds{job="zookeeper"}', "0+60x10", ["BackupBehind"]),
         case('backup_lag_seconds{job="zookeeper"}', "3x10", []),
+        case('supervisor_heartbeat_age_seconds{job="zookeeper"}', "100+60x10", ["SupervisorDown"]),
+        case('supervisor_repairs_stopped{job="zookeeper"}', "1x10", ["RepairsStopped"]),
         case('backup_trial_ok{job="zookeeper"}', "0x10", ["BackupTrialFailed"]),
         case('backup_trial_age_seconds{job="zookeeper"}', "172800+60x10", ["BackupTrialOverdue"]),
         case('digest_mismatches_count{job="zookeeper"}', "0+1x10", ["TreeDiffers"]),

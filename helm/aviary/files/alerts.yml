@@ -51,6 +51,13 @@ groups:
       - alert: BackupTrialOverdue
         expr: min(backup_trial_age_seconds{job="zookeeper"}) > 2 * 86400
         annotations: {summary: "the backup has had no trial restore for two days"}
+      - alert: SupervisorDown
+        expr: min(supervisor_heartbeat_age_seconds{job="zookeeper"}) > 120
+        for: 5m
+        annotations: {summary: "nothing renews certificates or repairs servers: type aviary doctor"}
+      - alert: RepairsStopped
+        expr: max(supervisor_repairs_stopped{job="zookeeper"}) == 1
+        annotations: {summary: "the supervisor makes no more repairs: type aviary doctor"}
       - alert: ConnectionsRefused
         expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} refuses connections: see maxClientCnxns"}

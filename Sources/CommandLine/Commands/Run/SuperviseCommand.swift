@@ -141,6 +141,7 @@ extension EnsembleFolder {
     func adjustSupervisor() throws {
         guard let spec = try load() else { return }
         if spec.supervise == false { stopSupervisor() }
+        if !spec.isSupervised { removeHeartbeat(of: spec) }
         guard spec.isSupervised, supervisor == nil, supervisorElsewhere == nil,
             !ManagedEnsemble(checking: spec, in: self).isStopped
         else { return }

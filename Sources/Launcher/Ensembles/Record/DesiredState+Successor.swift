@@ -20,12 +20,19 @@ extension DesiredState {
         }
         server.ports.client = choose(
             "client port", old.ports.client, or: new.ports.client, unless: nil)
-        if let port = old.ports.secureClient, let other = new.ports.secureClient {
+        for (kind, service) in [("TLS port", \Ports.secureClient), ("metrics port", \.metrics)] {
+            guard let port = old.ports[keyPath: service], let other = new.ports[keyPath: service]
+            else { continue }
             let voters = spec.servers.count { !$0.isObserver }
             let canRestart = old.isObserver || voters >= 3 && old.group == nil
-            server.ports.secureClient = choose(
-                "TLS port", port, or: other,
+            server.ports[keyPath: service] = choose(
+                kind, port, or: other,
                 unless: canRestart ? nil : "the move takes a restart, which could cost the majority"
+            )
+        }
+        if spec.runtime == .ssh {
+            notes.append(
+                "A firewall must let the other servers reach server \(new.id) at the ports \(new.ports.quorum) and \(new.ports.election)."
             )
         }
         return (server, notes)

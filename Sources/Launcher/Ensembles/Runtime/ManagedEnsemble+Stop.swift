@@ -172,7 +172,7 @@ extension ServerFolder {
             }
             try FileTree.removeIfThere(directory + "/version-2", of: fileSystem)
             let own = ["myid", "initialize", DataIdentity.fileName] + ClientRecordFile.names
-            for name in own + [BackupReport.noteName] {
+            for name in own + [BackupReport.noteName, EnsembleFolder.heartbeatName] {
                 try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
             }
         }

@@ -31,6 +31,17 @@ package enum LauncherFile {
         try fileSystem.syncDirectory(directory.isEmpty ? "/" : directory)
     }
 
+    /// Replaces a file without a sync, which would delay the log of a server.
+    package static func writeNote(_ text: String, to path: String, _ fileSystem: any FileSystem) {
+        let bytes = Array(text.utf8)
+        do throws(StorageError) {
+            try fileSystem.open(path + ".tmp", .replace).write(bytes.rawSpan, at: 0)
+            try fileSystem.rename(path + ".tmp", to: path)
+        } catch {
+            // The former file stays, so its readers see a lag that grows.
+        }
+    }
+
     /// Returns the text of a file; nil if there is none.
     package static func text(
         _ path: String, in fileSystem: any FileSystem = POSIXFileSystem()

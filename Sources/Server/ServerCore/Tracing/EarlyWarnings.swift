@@ -46,6 +46,7 @@ struct EarlyWarnings {
     /// The earliest end of a certificate that the server needs, in seconds since 1970.
     var certificateEnd: Int64?
     var backup: BackupNote?
+    var supervisor: SupervisorNote?
     /// The high sequence counters that the log has named, and whether they were used up then.
     var loggedCounters: [Path: Bool] = [:]
     var comparison: DigestComparison?

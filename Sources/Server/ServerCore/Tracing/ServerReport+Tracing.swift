@@ -29,6 +29,7 @@ extension ServerReport {
             let left = end - now.wallMilliseconds / 1000
             samples.append(MetricSample("certificate_seconds_left", .gauge(left)))
         }
+        samples += warnings.supervisor?.samples(at: now.wallMilliseconds) ?? []
         samples += warnings.backup?.samples(at: now.wallMilliseconds) ?? []
         return samples + doctorSamples
     }

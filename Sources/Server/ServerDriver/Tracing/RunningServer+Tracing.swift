@@ -33,19 +33,25 @@ extension RunningServer {
                 loop.execute { bound.value.tell { $0.measured(spaces, $1) } }
             }
         }
-        watchBackup(host)
+        watchNotes(host)
     }
 
-    /// Reads the note of the backup every two seconds, on the same thread.
-    private func watchBackup(_ host: ReplicaHost) {
-        let path = files.configuration.dataDirectory + "/" + BackupNote.fileName
+    /// Reads the notes of the backup and the supervisor every two seconds, on the same thread.
+    private func watchNotes(_ host: ReplicaHost) {
+        let folder = files.configuration.dataDirectory
         let bound = NIOLoopBound(host, eventLoop: host.loop)
         let (loop, pool) = (host.loop, snapshotPool)
         loop.scheduleRepeatedTask(initialDelay: .zero, delay: .seconds(2)) { _ in
             pool.submit { _ in
-                let bytes = try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 4096)
-                let note = BackupNote(String(decoding: bytes ?? [], as: UTF8.self))
-                loop.execute { bound.value.replica.examined(backup: note) }
+                let texts = [BackupNote.fileName, SupervisorNote.fileName].map {
+                    let bytes = try? AtomicFile.read(
+                        "\(folder)/\($0)", in: POSIXFileSystem(), sizeMax: 4096)
+                    return String(decoding: bytes ?? [], as: UTF8.self)
+                }
+                loop.execute {
+                    bound.value.replica.examined(backup: BackupNote(texts[0]))
+                    bound.value.replica.examined(supervisor: SupervisorNote(texts[1]))
+                }
             }
         }
     }
