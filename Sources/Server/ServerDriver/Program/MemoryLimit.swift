@@ -12,7 +12,9 @@ import SystemCalls
 enum MemoryLimit {
     /// The limit in bytes; nil if only the memory of the machine limits the process.
     static let bytes: Int64? = {
-        let limits = files(of: KernelFile.lines("/proc/self/cgroup")).compactMap {
+        let limits = ControlGroups.folders("memory").flatMap {
+            [$0 + "/memory.max", $0 + "/memory.limit_in_bytes"]
+        }.compactMap {
             KernelFile.lines($0).first.flatMap { Int64($0) }
         }
         return limits.min().flatMap { $0 < OwnMachine.memorySize ? $0 : nil }
@@ -23,30 +25,6 @@ enum MemoryLimit {
         bytes.map { min(most, Int(clamping: $0 / part)) } ?? most
     }
 
-    /// Returns the files that can contain limits, from the lines of `/proc/self/cgroup`.
-    ///
-    /// These are the files of the process's own group and of all groups around it. Files that do
-    /// not exist are ignored later.
-    static func files(of groups: [Substring]) -> [String] {
-        groups.flatMap { line -> [String] in
-            let parts = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-            guard parts.count == 3 else { return [] }
-            let (root, name): (String, String)
-            switch parts[1] {
-            case "": (root, name) = ("/sys/fs/cgroup", "memory.max")
-            case _ where parts[1].split(separator: ",").contains("memory"):
-                (root, name) = ("/sys/fs/cgroup/memory", "memory.limit_in_bytes")
-            default: return []
-            }
-            var folder = root
-            var files = ["\(folder)/\(name)"]
-            for component in parts[2].split(separator: "/") {
-                folder += "/\(component)"
-                files.append("\(folder)/\(name)")
-            }
-            return files
-        }
-    }
 }
 
 /// Warns once when memory is nearly used up.
