@@ -17,6 +17,7 @@ package final class TLSContext: Sendable {
 
     /// The objects that are created from the files.
     private struct Contexts {
+        var stores: TLSStores
         var accepting: NIOSSLContext
         var dialing: NIOSSLContext
         /// The check of clients against the trust store.
@@ -47,7 +48,8 @@ package final class TLSContext: Sendable {
         self.prefix = prefix
         self.fileSystem = fileSystem
         let seen = TLSContext.times(settings)
-        let contexts = try TLSContext.make(settings, prefix, fileSystem)
+        let contexts = try TLSContext.make(
+            settings, prefix, TLSStores(settings, prefix: prefix, in: fileSystem))
         self.state = NIOLockedValueBox(State(contexts: contexts, seen: seen))
     }
 
@@ -116,9 +118,16 @@ package final class TLSContext: Sendable {
         }
         guard isDue else { return .success(false) }
         do throws(TLSProblem) {
-            let contexts = try TLSContext.make(settings, prefix, fileSystem)
+            var stores = try TLSStores(settings, prefix: prefix, in: fileSystem)
+            let hasKept = stores.keepValid(
+                of: state.withLockedValue(\.contexts.stores), now: TLSIdentity.now)
+            let contexts = try TLSContext.make(settings, prefix, stores)
             state.withLockedValue { $0 = State(contexts: contexts, seen: times) }
-            return .success(true)
+            guard hasKept else { return .success(true) }
+            return .failure(
+                TLSProblem(
+                    "the new certificate is not valid by this machine's clock. Only the trust store was reloaded"
+                ))
         } catch {
             // The same files are reported only once, because they may be half written.
             state.withLockedValue {
@@ -138,9 +147,8 @@ package final class TLSContext: Sendable {
     }
 
     private static func make(
-        _ settings: TLSSettings, _ prefix: String, _ fileSystem: any FileSystem
+        _ settings: TLSSettings, _ prefix: String, _ stores: TLSStores
     ) throws(TLSProblem) -> Contexts {
-        let stores = try TLSStores(settings, prefix: prefix, in: fileSystem)
         var accepting = try configuration(stores.accepting, settings, prefix)
         var dialing = try configuration(stores.dialing, settings, prefix)
         let trust = stores.dialing.trusted.map(CertificateTrust.init)
@@ -160,6 +168,7 @@ package final class TLSContext: Sendable {
         }
         do {
             return Contexts(
+                stores: stores,
                 accepting: try NIOSSLContext(configuration: accepting),
                 dialing: try NIOSSLContext(configuration: dialing),
                 acceptingTrust: stores.accepting.trusted.map(CertificateTrust.init),

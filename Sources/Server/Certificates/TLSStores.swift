@@ -8,15 +8,30 @@ import Storage
 struct TLSStores {
     /// What one side of a connection shows and trusts.
     struct Role {
-        let own: TLSIdentity
+        var own: TLSIdentity
         let ownFile: String
         /// Nil without a trust store.
         let trusted: [NIOSSLCertificate]?
         let trustedFile: String
     }
 
-    let accepting: Role
-    let dialing: Role
+    var accepting: Role
+    var dialing: Role
+
+    /// Keeps valid certificates in place of new ones that are not; returns whether there was such a one.
+    mutating func keepValid(of old: TLSStores, now: Int64) -> Bool {
+        var hasKept = false
+        for role in [\TLSStores.accepting.own, \.dialing.own] {
+            guard let new = self[keyPath: role].chain.first, !new.isValid(at: now),
+                old[keyPath: role].chain.first?.isValid(at: now) == true
+            else { continue }
+            let start = Int64(new.notValidBefore)
+            self[keyPath: role] = old[keyPath: role]
+            self[keyPath: role].replacedAfter = start > now ? start : nil
+            hasKept = true
+        }
+        return hasKept
+    }
 
     /// Reads each file once; `prefix` is the beginning of the keys in zoo.cfg.
     init(_ settings: TLSSettings, prefix: String, in fileSystem: any FileSystem) throws(TLSProblem)

@@ -14,6 +14,7 @@ from kazoo.security import ACL, Id, Permissions, make_acl
 
 from harness import admin, clients, places, trees
 from harness.certificates import Authority
+from harness.clock import wrong_clock
 from harness.garbage import GARBAGE, shout
 from harness.tls import NETTY, PATIENCE, context, word
 from harness.waiting import eventually
@@ -429,7 +430,19 @@ def test_certificates_are_read_again_when_their_files_change(secure, authority, 
     store.write_text("nonsense")
     eventually(lambda: "the old ones stay in use" in server.log, 25, "the error in the log")
     assert serial() == first
+    shutil.copy(authority.pem_store(*authority.issue("ended", "/CN=server", days=-1)), store)
+    eventually(lambda: "not valid by this machine's clock" in server.log, 25, "the refusal in the log")
+    assert serial() == first
     time.sleep(0.01)
     shutil.copy(authority.pem_store(*authority.issue("renewed", "/CN=server")), store)
     eventually(lambda: serial() != first, 25, "the new certificate")
     eventually(lambda: "certificates for clients have been reloaded" in server.log, 20, "the line in the log")
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in wrong_clock(tmp_path, 6).items():
+            patch.setenv(name, value)
+        early = authority.issue("early", "/CN=server")
+    second = serial()
+    shutil.copy(authority.pem_store(*early), store)
+    # A certificate before its time would fail this handshake.
+    while serial() == second:
+        time.sleep(0.5)
