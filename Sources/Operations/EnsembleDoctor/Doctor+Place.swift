@@ -111,11 +111,13 @@ extension Doctor {
         if let failure = server.unknown { return unknown(server, failure) }
         guard server.mode != nil else {
             if facts.isExternal { return [unanswered(server)] }
+            // A restart would begin the copy of the data again.
+            let next: Message =
+                server.age < 60
+                ? command(.wait) ++ "   # it has just started" : command(.restart, [server.id])
+                ++ "   # why: \(command(.logs, [server.id]))"
             // No restart changes a promise.
-            let remedy: Message =
-                epochBeforePromise(of: server) == nil
-                ? command(.restart, [server.id]) ++ "   # why: \(command(.logs, [server.id]))"
-                : replacement(of: server)
+            let remedy = epochBeforePromise(of: server) == nil ? next : replacement(of: server)
             return [
                 Finding(
                     "server-silent", .error, server: server.id,

@@ -94,7 +94,9 @@ struct DoctorVisit {
         facts.isRunning = pid != nil
         facts.unreachable = pid == nil ? folder.host.problem : nil
         guard facts.unreachable == nil else { return facts }
-        facts.isPaused = pid.flatMap { folder.host.usage(of: folder, $0) }?.isPaused ?? false
+        if let usage = pid.flatMap({ folder.host.usage(of: folder, $0) }) {
+            (facts.isPaused, facts.age) = (usage.isPaused, usage.ageSeconds)
+        }
         facts.isStoppedOnPurpose = folder.isStoppedOnPurpose
         readConfiguration(of: folder, &facts)
         readData(of: folder, &facts)

@@ -51,8 +51,8 @@ package enum Probe {
     }
 
     /// Returns whether each server answers the beginning of a TLS handshake.
-    package static func speaksTLS(_ places: [ProbeAddress]) -> [Bool] {
-        each([()], places.map { $0.with(.plain) }, 1000) { $1.speaksTLS(on: loop) }
+    package static func speaksTLS(_ places: [ProbeAddress], milliseconds: Int = 1000) -> [Bool] {
+        each([()], places.map { $0.with(.plain) }, milliseconds) { $1.speaksTLS(on: loop) }
             .map { $0[0] == .success(true) }
     }
 

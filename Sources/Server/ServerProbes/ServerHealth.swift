@@ -31,7 +31,14 @@ package struct ServerHealth: Equatable, Sendable {
     private static func refusal(
         _ verdict: String, _ answer: Result<String, ProbeFailure>, at place: ProbeAddress
     ) -> ServerHealth? {
-        guard let failure = answer.failure, failure.kind == .refused else { return nil }
+        guard var failure = answer.failure else { return nil }
+        if failure.kind == .silent, (try? place.security.configuration()) == nil,
+            Probe.speaksTLS([place], milliseconds: 250)[0]
+        {
+            failure = ProbeFailure(
+                .refused, "it answers only with TLS. \(ProbeFailure.needsTLS.advice)")
+        }
+        guard failure.kind == .refused else { return nil }
         return ServerHealth(false, "\(verdict): TLS with \(place.text) fails: \(failure)")
     }
 

@@ -9,6 +9,7 @@ import pytest
 from harness import places
 from harness.certificates import Authority
 from harness.launcher import Launcher, aviary  # noqa: F401
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.ours
 
@@ -86,6 +87,11 @@ def test_without_a_certificate_the_quorum_is_unknown(secured, tmp_path, command,
     said = out + err
     assert ended == code and "only TLS" in said, said
     assert not [words for words in ("no quorum", "no leader", "No majority", "recover", "no answers") if words in said], said
+
+
+def test_health_names_tls(secured, tmp_path):
+    words = "health", "--server", secured.forms["addresses"].split(",")[0]
+    eventually(lambda: "only with TLS" in Launcher(tmp_path).do(*words, code=1), 30)
 
 
 def test_a_certificate_of_another_ca_is_a_refusal(secured, tmp_path):

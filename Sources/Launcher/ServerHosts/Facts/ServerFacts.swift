@@ -99,6 +99,8 @@ package struct ServerFacts: Equatable, Sendable {
     package var isRunning = true
     /// Whether a signal has paused the process.
     package var isPaused = false
+    /// The seconds since the start of its process.
+    package var age = Double.infinity
     /// Whether an operator stopped the server on purpose.
     package var isStoppedOnPurpose = false
     /// The log line that says why the last start failed; nil if it did not fail.

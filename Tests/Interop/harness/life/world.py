@@ -131,9 +131,6 @@ class World:
             assert words[0] not in ("down", "recover", "restore"), f"this advice harms an ensemble that serves: {said}"
             code, _, err = self.type(*words, *(["--detach"] if words[0] == "up" and "--detach" not in words else []))
             said = err if code else ""
-            if words[0] in ("start", "restart"):
-                # These two return before the server has joined.
-                self.aviary("wait", "--timeout", 20)
 
     def diagnosis(self) -> str:
         findings = [each for each in json.loads(self.aviary("doctor", "--json")[1])
