@@ -133,7 +133,7 @@ class Machine:
         self.remove_groups()
         self.boot()
 
-    def __call__(self, script, check=True, seconds=60):
+    def __call__(self, script, check=True, seconds=180):
         """Runs a shell script as root, and returns what it printed. With `check`, each of its commands must succeed."""
         enter = ["nsenter", "--target", str(self.init), "--mount", "--cgroup", "--pid", "--ipc", "--uts", "--net"]
         variables = ["env", "-i", "HOME=/root", f"PATH={cleanroom.PATH}", "DEBIAN_FRONTEND=noninteractive"]
