@@ -181,10 +181,16 @@ final class Database {
     }
 
     /// Writes the members to `/zookeeper/config`, with their version as the zxid, if the znode has
-    /// another version.
+    /// another version, or hosts that have since been changed in the dynamic file.
     func install(_ new: Membership, _ now: Moment) {
+        func hasMoved(_ old: Member) -> Bool {
+            guard let member = new.member(old.id) else { return false }
+            return old.quorum.host != member.quorum.host
+                || old.client != nil && old.client?.host != member.client?.host
+        }
         guard !new.members.isEmpty, let index = tree.find(Preparation.configurationPath),
             tree.persistedStat(of: index).mzxid != Zxid(new.version) || new.version == 0
+                || membership?.members.contains(where: hasMoved) == true
         else { return }
         replaceMembership(by: new, now)
     }
