@@ -95,6 +95,13 @@ final class FolderStore: EnsembleStore {
     func saveDesired() throws {
         guard !isRecorded else { return }
         try folder.requireEnoughHosts()
+        if var saved = try folder.load(), saved.ssh != record.ssh,
+            ServerFolder.all(of: record, in: folder.path).contains(where: { $0.boot != nil })
+        {
+            // After the first restart, the old login may lack the rights for that server.
+            saved.ssh = record.ssh
+            try folder.save(saved)
+        }
         before = try folder.loadWanted()
         try replaceCredential()
         try folder.saveWanted(desired)

@@ -44,6 +44,14 @@ final class HostedRuntime: ChangeRuntime {
     /// Takes the lock, and checks that every binary or image is available before any server stops.
     func begin() throws {
         try store.begin()
+        for files in ServerFolder.all(of: store.desired, in: folder.path)
+        where store.desired.serviceUser == true {
+            guard let reason = files.userObstacle else { continue }
+            throw LauncherError(
+                .wrong,
+                "server \(files.server.id) cannot run as a user of its own: \(reason). Correct that, or write 'serviceUser: false' into the spec"
+            )
+        }
         var known: Set<String> = []
         for server in store.desired.servers {
             let source = server.binary ?? store.desired.image ?? binary

@@ -56,10 +56,15 @@ extension Doctor {
         guard ensemble.spec.serviceUser == nil, boots.allSatisfy({ $0 == .systemd }) else {
             return []
         }
+        let files =
+            ensemble.servers.contains(where: \.namesFiles)
+            ? "only root may be able to read the files that the spec names" : nil
+        let reason = ensemble.servers.compactMap(\.userObstacle).first ?? files
         return [
             Finding(
-                "runs-as-root", .hint, "the servers run as root",
-                preparation: "write 'serviceUser: true' into the spec, then: ",
+                "runs-as-root", .hint, "the servers run as root" + (reason.map { ": \($0)" } ?? ""),
+                preparation: (reason == nil ? "" : "remove that cause, and ")
+                    + "write 'serviceUser: true' into the spec, then: ",
                 remedy: "\(run: .apply, "SPEC")")
         ]
     }

@@ -18,7 +18,7 @@ useradd --system sshd; useradd -m -p '*' ann; ssh-keygen -A
 echo "127.0.0.1 $(hostname)" >>/etc/hosts
 su - ann -c 'ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519; cp .ssh/*.pub .ssh/authorized_keys; echo StrictHostKeyChecking no >.ssh/config'
 """
-SSHD = "mkdir -p /run/sshd; systemd-run --service-type forking /usr/sbin/sshd -f /dev/null"
+SSHD = "mkdir -p /run/sshd; /usr/sbin/sshd -f /dev/null"
 SUDO = "echo 'ann ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ann"
 
 
@@ -59,7 +59,7 @@ def test_a_new_ensemble_runs_as_its_own_user(host):
     assert re.search(r"^ProtectSystem=.*?\n\n", packaged, re.DOTALL | re.MULTILINE)[0].strip() in host("systemctl cat aviary-orders-1")
     host.ann("! cat /var/lib/aviary/orders/1/data/myid")
     host("! sudo -u aviaryzk cat /var/lib/aviary/orders/record/record.json")
-    host.ann("aviary tls replace-ca; aviary tls replace-ca --finish; aviary replace 3; aviary top --by client --json; aviary doctor")
+    host.ann("aviary tls replace-ca; aviary tls replace-ca --finish; aviary replace 3; aviary top --by client --once; aviary doctor")
     host.ann("aviary attach ann@127.0.0.1 --sudo --key .local/state/aviary/orders/recovery-key --dir other; aviary status --dir other")
     host.reboot(cleanly=False)
     host.until("systemctl is-active aviary-orders-1")

@@ -416,6 +416,8 @@ def test_systemd_can_run_the_servers_of_a_host(machines, launcher, kazoo, tmp_pa
                                   f"mkdir -p {folder}/{number}", f"mount --bind {folder}/{number} /etc/systemd/system",
                                   f"mount --bind {stand_in} {real}")
         spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
+        # These hosts share the users of this machine.
+        spec.write_text(spec.read_text() + "serviceUser: false\n")
         up = json.loads(launcher("up", spec, "--detach", "--json"))
         kazoo(up["connect"]).create("/kept", b"under systemd")
         unit = folder / "2" / "aviary-orders-2.service"

@@ -50,6 +50,7 @@ extension ManagedEnsemble {
     ) throws {
         let whole = restoreSteps(servers)
         try folder.noteCopies()
+        for server in servers { try server.setOwner() }
         try HistorySwitch.prepare(whole.switches, write)
         try whole.begin(keepingFormerAs: name)
         folder.share()

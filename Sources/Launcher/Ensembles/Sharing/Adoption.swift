@@ -51,6 +51,8 @@ extension EnsembleFolder {
     ///
     /// The folder then has no password, no CA and no key. No server changes.
     package func adopt(_ spec: EnsembleSpec) throws {
+        // With the key, this folder may only be behind.
+        share()
         let hosts = RecordHost.all(of: spec, in: self)
         let newest = existingServers(on: spec).max {
             $0.members?.version ?? 0 < $1.members?.version ?? 0
@@ -82,7 +84,8 @@ extension EnsembleFolder {
         let text = EnsembleRecord.text(of: spec)
         (files["identity"], files["begun"], files["launcher"]) = (identity + "\n", "", text)
         try replaceFiles(by: files, login: EnsembleRecord.login(in: text)) {
-            try? Files.removeFile(recoveryKeyPath)
+            // Older backups need it.
+            try? Files.move(recoveryKeyPath, to: recoveryKeyPath + ".former")
             forgetRecords(on: spec)
         }
     }
@@ -90,7 +93,7 @@ extension EnsembleFolder {
     private func requireNoOwner(of records: [SealedRecord], on hosts: [RecordHost]) throws {
         guard !records.contains(where: { $0.open(with: recoveryKey) != nil }) else {
             // The key is of no use if the record has missed the servers' CA.
-            if (try? requireAuthorityOfHosts()) == nil,
+            if (try? requireAuthorityOfHosts()) == nil, supervisorElsewhere == nil,
                 HostLock.holder(of: "change.lock", on: hosts) == nil
             {
                 return

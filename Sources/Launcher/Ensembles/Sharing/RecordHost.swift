@@ -1,3 +1,4 @@
+import Messages
 import ServerHosts
 import Specs
 import Storage
@@ -31,7 +32,18 @@ struct RecordHost: Sendable {
     func path(_ name: String) -> String { "\(home)/record/\(name)" }
 
     func read() throws -> SealedRecord? {
-        let text = try? LauncherFile.text(path(EnsembleFolder.sealedName), in: remote.fileSystem)
+        var text: String?
+        do {
+            text = try LauncherFile.text(path(EnsembleFolder.sealedName), in: remote.fileSystem)
+        } catch {
+            // Otherwise an older record could replace this one.
+            guard error.code != .permission else {
+                throw LauncherError(
+                    .wrong,
+                    "this login may not read the record on \(name). Write 'sudo: true' under ssh into the spec, "
+                        ++ "then type: \(run: .attach, "SPEC", "--key", "FILE")")
+            }
+        }
         return try SealedRecord.read(text, from: name)
     }
 

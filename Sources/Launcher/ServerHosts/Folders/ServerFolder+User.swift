@@ -1,6 +1,6 @@
 // The launcher's side of `ServiceUser`.
 import Specs
-import Storage
+package import Storage
 
 extension ServerFolder {
     static let userStamp = "serviceUser=true\n"
@@ -23,26 +23,35 @@ extension ServerFolder {
         }
     }
 
-    /// Whether the server certainly works without root; files that a spec names may be root's alone.
-    package var fitsServiceUser: Bool {
+    /// Why the server cannot run as the user; nil if it can, or if its host does not answer.
+    package var userObstacle: String? {
         let ports =
             server.ports.published.map(\.port) + [
                 server.ports.quorum, server.ports.election, server.ports.admin ?? .max,
             ]
-        return ports.allSatisfy { $0 > 1023 }
-            && !(spec.config + server.config).contains { $0.value.hasPrefix("/") }
-            && (spec.tlsStage == .off || spec.hasOwnCA)
-            && (try? (host as? SSHHost)?.ask(["fitsuser"] + ownDirectories))?.words == ["1"]
+        if let port = ports.first(where: { $0 < 1024 }) { return "only root can open port \(port)" }
+        return (try? (host as? SSHHost)?.ask(["fitsuser"] + ownDirectories))?.words.first
     }
+
+    /// Whether the spec names files, which may be root's alone.
+    package var namesFiles: Bool {
+        (spec.config + server.config).contains { $0.value.hasPrefix("/") }
+            || spec.tlsStage != .off && !spec.hasOwnCA
+    }
+
+    /// Whether the server certainly works without root.
+    package var fitsServiceUser: Bool { boot == .systemd && !namesFiles && userObstacle == nil }
 
     package var hasStartedAsServiceUser: Bool {
         (try? LauncherFile.text(stampPath, in: fileSystem))?.contains(Self.userStamp) ?? false
     }
 
-    /// Gives the directories to the user that will run the server.
-    func setOwner() throws(StorageError) {
-        guard let remote = host as? SSHHost, spec.serviceUser != nil || hasStartedAsServiceUser
-        else { return }
+    /// Gives the directories of a stopped server to the user that will run it.
+    package func setOwner() throws(StorageError) {
+        // The program of 0.1.0 knows none of these questions.
+        guard let remote = host as? SSHHost, spec.serviceUser == true || boot == .systemd else {
+            return
+        }
         _ = try remote.ask([spec.serviceUser == true ? "touser" : "toroot"] + ownDirectories)
     }
 }

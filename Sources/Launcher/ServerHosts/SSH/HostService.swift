@@ -142,7 +142,7 @@ package struct HostService {
             return HostMessage(words: ["ok", SystemdService.isRunning ? boot.rawValue : ""])
         case ("fitsuser", 2...):
             let obstacle = ServiceUser.obstacle(words[1], data: Array(words.dropFirst(2)))
-            return HostMessage(words: ["ok", obstacle == nil ? "1" : "0"])
+            return HostMessage(words: ["ok", obstacle].compactMap(\.self))
         case ("touser", 2...), ("toroot", 2...):
             try ServiceUser.hand(
                 words[1], data: Array(words.dropFirst(2)), toUser: words[0] == "touser")

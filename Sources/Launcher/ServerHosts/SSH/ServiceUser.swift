@@ -11,7 +11,8 @@ enum ServiceUser {
     private static let dataNames = [
         "version-2", "myid", "initialize", "identity", "aviary-", ".aviary-", "before-re",
         "restoring",
-        "recovering", "replaced-by-recovery", "acceptLoss", "lost+found",
+        "recovering", "replaced-by-recovery", "acceptLoss", "lost+found", "kerberos.rcache",
+        "zoo.cfg.dynamic",
     ]
 
     private static var account: UserAccount? {
@@ -38,12 +39,16 @@ enum ServiceUser {
     /// Returns why the user cannot get the folder of a server, or its data directories.
     static func obstacle(_ folder: String, data: [String]) -> String? {
         guard SystemdService.isThere else { return "the host needs systemd, and root or sudo" }
+        // A folder that is still to be made gets its rights by the umask.
+        let newMode = ~(Int(Command.run(["sh", "-c", "umask"]).output.prefix(4), radix: 8) ?? 0)
         for path in [folder] + data where !owns(path) {
             if path.hasPrefix("/usr/") { return "its unit makes /usr read-only" }
             var above = path.indices.filter { path[$0] == "/" }.map { String(path[...$0]) }
             // `hand` opens the ensemble's folder.
             if path == folder { above = above.dropLast() }
-            if let closed = above.first(where: { (FileStatus($0)?.mode ?? 1) & 1 == 0 && !owns($0) }
+            if let closed = above.first(where: {
+                (FileStatus($0)?.mode ?? newMode) & 1 == 0 && !owns($0)
+            }
             ) {
                 return "other users cannot enter \(closed)"
             }
@@ -58,6 +63,7 @@ enum ServiceUser {
 
     /// Gives the files of a stopped server to the user, or back to root.
     static func hand(_ folder: String, data: [String], toUser: Bool) throws {
+        guard FileStatus(folder) != nil else { return }
         if toUser {
             if let reason = obstacle(folder, data: data) {
                 throw LauncherError(
@@ -69,9 +75,9 @@ enum ServiceUser {
                     "useradd", "--system", "--user-group", "--home-dir", "/nonexistent", "--shell",
                     "/usr/sbin/nologin", name)
             }
-            try open(folder + "/..")
+            try open(String(folder[..<(folder.lastIndex(of: "/") ?? folder.endIndex)]))
         }
-        for path in ([folder] + data).sorted()
+        for path in ([folder] + data).filter({ FileStatus($0) != nil }).sorted()
         where owner(above: path) == nil && (toUser || owns(path)) {
             try run("chown", "-hR", toUser ? name + ":" : "0:0", Files.resolved(path) ?? path)
         }

@@ -258,6 +258,7 @@ struct ManagedRecovery {
         // Docker and systemd would start a crashed server again while it gets other data.
         found.dismantle()
         try folder.noteCopies()
+        for server in servers { try server.setOwner() }
         try HistorySwitch.prepare(servers.map { HistorySwitch(.recovery, of: $0) }, history.write)
         let identity = try folder.prepareNextIdentity(noting: noted(finding, text).line)
         for files in servers {
