@@ -81,6 +81,19 @@ extension Doctor {
         ]
     }
 
+    private func silent(_ server: ServerFacts) -> Finding {
+        let wait = command(.wait) ++ "   # it has just started"
+        let restart = command(.restart, [server.id]) ++ "   # why: \(command(.logs, [server.id]))"
+        // A restart would begin the copy of the data again.
+        let next = server.age < 60 ? wait : restart
+        // No restart changes a promise.
+        let remedy = epochBeforePromise(of: server) == nil ? next : replacement(of: server)
+        return Finding(
+            "server-silent", .error, server: server.id,
+            "server \(server.id) runs but answers no clients",
+            remedy: margin.mayFail == nil ? bringBackMajority : remedy)
+    }
+
     func examineProcess(_ server: ServerFacts) -> [Finding] {
         guard server.isRunning else {
             let isHarmless =
@@ -110,20 +123,7 @@ extension Doctor {
         }
         if let failure = server.unknown { return unknown(server, failure) }
         guard server.mode != nil else {
-            if facts.isExternal { return [unanswered(server)] }
-            // A restart would begin the copy of the data again.
-            let next: Message =
-                server.age < 60
-                ? command(.wait) ++ "   # it has just started" : command(.restart, [server.id])
-                ++ "   # why: \(command(.logs, [server.id]))"
-            // No restart changes a promise.
-            let remedy = epochBeforePromise(of: server) == nil ? next : replacement(of: server)
-            return [
-                Finding(
-                    "server-silent", .error, server: server.id,
-                    "server \(server.id) runs but answers no clients",
-                    remedy: margin.mayFail == nil ? bringBackMajority : remedy)
-            ]
+            return [facts.isExternal ? unanswered(server) : silent(server)]
         }
         var findings: [Finding] = []
         if let lag = server.lag, !UpToDate.allows(lag: lag) {

@@ -117,15 +117,7 @@ struct DesiredStateSource {
             }
             var desired = try DesiredState(folder)
             try desired.adopt(spec)
-            for note in desired.notes { Program.note(note) }
-            if let text = SpecStanding.text(desired.standIns, in: path) { Program.note(text) }
-            desired.noteCost()
-            if let key = desired.spec.keyThatLocksLauncherOut {
-                Program.note(
-                    "With \(key), the servers refuse aviary's own login. Then aviary cannot add, "
-                        + "remove or replace servers, move the leader, or check a roll with its "
-                        + "test client, until you apply a spec without that key.")
-            }
+            desired.noteAdoption(of: path)
             if isExclusive { desired.noteCarriedAlong(folder) }
             self.init(desired.spec, in: folder, holding: lock)
             unrecordedLeaving = nil
@@ -246,4 +238,19 @@ extension ChangeOptions {
 
     /// Returns `user:password` from the first line of a file.
     static func authentication(in path: String) throws -> String { try CredentialFile.read(path) }
+}
+
+extension DesiredState {
+    /// Says what the user must know about the adopted spec.
+    fileprivate func noteAdoption(of path: String) {
+        for note in notes { Program.note(note) }
+        if let text = SpecStanding.text(standIns, in: path) { Program.note(text) }
+        noteCost()
+        if let key = spec.keyThatLocksLauncherOut {
+            Program.note(
+                "With \(key), the servers refuse aviary's own login. Then aviary cannot add, "
+                    + "remove or replace servers, move the leader, or check a roll with its "
+                    + "test client, until you apply a spec without that key.")
+        }
+    }
 }

@@ -96,6 +96,7 @@ extension EnsembleFolder {
     ///
     /// - Parameter complain: Gets each reason why a copy of the record stays behind.
     /// - Returns: A note if the folder was older than the ensemble.
+    /// - Throws: An error if this folder cannot follow the record.
     @discardableResult
     package func synchronize(complain: (String) -> Void = { _ in }) throws -> String? {
         var note: String?
