@@ -311,3 +311,16 @@ def test_metrics_show_the_supervisor_and_keep_their_port(start, machines, two):
     first.do("apply", spec)
     assert "spares-used-up" in codes(first)
     eventually(lambda: not metric("heartbeat_age_seconds"), 60)
+
+
+def test_undoing_a_restore_names_a_host_that_does_not_answer(start, machines, two):
+    """That host can have later writes than the others."""
+    first, _ = two[0], start()
+    first.do("cli", "create", "/kept", "1")
+    first.do("down")
+    former = re.search(r"before-restore-\d+", first.do("restore", machines.state(1) / "orders/1/data"))[0]
+    machines.crash(3)
+    try:
+        assert "server 3 is left out" in refusal(first, "restore", former, "--plan", code=0)
+    finally:
+        machines.start(3)

@@ -60,8 +60,8 @@ struct RestoreSource {
             let (folder, fileSystem) = (
                 "\(files.dataDirectory)/\(name)", output.reading(files.fileSystem)
             )
-            guard (try? fileSystem.exists(folder)) == true else { return nil }
             do {
+                guard try fileSystem.exists(folder) else { return nil }
                 var place = try DataPlace(at: folder, in: fileSystem)
                 if let logs = files.server.dataLogDir {
                     place.logs = try DataFile.list(.log, in: "\(logs)/\(name)", of: fileSystem)
