@@ -152,7 +152,7 @@ package enum OwnProcess {
         else { throw .last }
     }
 
-    /// Lets a process of root run `body` with the rights of a user; it leaves its other groups for good.
+    /// Runs `body` as this user; the caller must be root, and loses its supplementary groups.
     package static func acting<Result>(as user: UserAccount, _ body: () throws -> Result) throws
         -> Result
     {

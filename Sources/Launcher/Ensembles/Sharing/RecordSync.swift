@@ -137,7 +137,7 @@ extension EnsembleFolder {
             + reasons.joined(separator: "; ")
     }
 
-    /// A command takes several locks, and a supervisor takes them again and again.
+    /// Prevents repeated warnings: one process can release many locks.
     private static let lastWarning = Mutex<String?>(nil)
 
     func shareOrWarn() {

@@ -30,7 +30,9 @@ enum ServiceUser {
         return folders.contains { FileStatus($0)?.owner == account.id } ? account : nil
     }
 
-    /// Works on a path as its owner: the server can then read new files, and its links give it no rights.
+    /// Runs `body` as the user if the path is in one of its folders.
+    ///
+    /// So the server can read new files, and root follows no symbolic link of the server.
     static func acting<Result>(on path: String, _ body: () throws -> Result) throws -> Result {
         guard let user = owner(above: path) else { return try body() }
         return try OwnProcess.acting(as: user, body)
