@@ -58,7 +58,8 @@ class World:
             self.spec["ssh"] = hosts.login
             self.spec["servers"] = [{"id": number, "host": hosts.address(number)} for number in (1, 2, 3)]
         elif image:
-            self.spec |= {"docker": {"image": image}, "ports": places.free_port()}
+            # Seeds that run side by side share the engine.
+            self.spec |= {"ensemble": f"orders{seed}", "docker": {"image": image}, "ports": places.free_port()}
         self.machines: list[Launcher] = []
         self.aviary = self.new_machine()
         self.copies: list[Launcher] = []
@@ -74,7 +75,7 @@ class World:
         self.do("up", self.write_spec(), "--detach")
         # The last release has no key.
         with contextlib.suppress(FileNotFoundError):
-            shutil.copy(self.aviary.folder / "home/orders/recovery-key", self.key)
+            shutil.copy(self.aviary.folder / "home" / self.spec["ensemble"] / "recovery-key", self.key)
         self.start_application(is_new="tls" in self.spec)
         self.check()
 
