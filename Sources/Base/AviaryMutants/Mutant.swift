@@ -135,6 +135,20 @@ package enum Mutant: String, CaseIterable, Sendable {
     case leaseWithoutMajority
     /// A server answers until the lease ends, and relies on closing the connection then.
     case lateAnswersSent
+    /// A server keeps a connection through a change of leader, although its session has moved.
+    case movedSessionKept
+    /// A session continues on another server before its move is committed.
+    case moveAnsweredEarly
+    /// A server keeps its connections although it has replaced its tree.
+    case keptThroughSnapshot
+    /// A server keeps its connections under every leader, not only that of the next epoch.
+    case keptUnderAnyLeader
+    /// A server sends a write again although it has survived the change of leader.
+    case survivorSentAgain
+    /// A server answers a sync that the former leader has lost, without asking the new one.
+    case lostSyncAnswered
+    /// A connection loses its lease at a change of leader.
+    case leaseEndsWithLeader
 
     // MARK: A lost majority
     /// A recovery continues with the first disk that can be read, not with the best one.

@@ -172,6 +172,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var ioThreadCount: Int?
     /// Whether ClickHouse gets the extensions of its Keeper (`aviary.keeperExtensions`).
     package var hasKeeperExtensions = true
+    /// Whether clients stay connected through a change of leader (`aviary.keepConnections`).
+    package var keepsConnections = true
     /// The availability zone of this server, for ClickHouse (`aviary.zone`).
     package var zone: String?
     /// The client addresses for watchers of `/zookeeper/config` (`aviary.advertiseAddresses`).

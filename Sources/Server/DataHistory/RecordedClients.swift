@@ -94,7 +94,7 @@ package struct RecordedClients {
         // The transaction that opens a session comes before its first connection is recorded.
         let found = all[max(range.lowerBound - 1, 0)]
         // The servers end a session long after its connection.
-        let isRequest = ![Xid(0), .restored].contains(header.cxid)
+        let isRequest = ![Xid(0), .restored, .moved].contains(header.cxid)
         let end = isRequest ? found.end?.time ?? .max : .max
         let tolerance = RecordedClients.clockTolerance
         return found.since - tolerance <= header.time && header.time - tolerance <= end

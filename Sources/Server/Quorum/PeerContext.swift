@@ -42,6 +42,8 @@ struct PeerContext {
     var lostLeader: LostLeader?
     /// What the last leader has said with UPTODATE: see `QuorumSettings.resolvesExtendedWrites`.
     var leaderResolvesExtendedWrites = false
+    /// See `QuorumPeer.epochOfLoggedMoves`.
+    var epochOfLoggedMoves: Epoch?
 
     /// The founding on disk; see PeerContext+Founding.swift.
     var founding: Founding?

@@ -99,8 +99,7 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Applies a committed transaction to the tree and answers the client. Each is delivered once,
     /// in zxid order.
     case deliver(Proposal)
-    /// Changes the role. The server serves clients in every role but `.looking`; when it leaves a
-    /// role, all client connections end.
+    /// Changes the role. The server serves clients in every role but `.looking`.
     case roleChanged(QuorumRole)
 
     // Requests of learners, for the leader.

@@ -6,6 +6,11 @@ extension QuorumPeer {
     /// Whether the leader of this learner accepts the extended writes of ClickHouse Keeper.
     package var leaderResolvesExtendedWrites: Bool { context.leaderResolvesExtendedWrites }
 
+    /// The epoch of the last established leader, if it logs the moves of sessions; else nil.
+    ///
+    /// It is known before that leader's history is delivered.
+    package var epochOfLoggedMoves: Epoch? { context.epochOfLoggedMoves }
+
     // MARK: While leading
 
     /// The zxid that the next proposal must have.

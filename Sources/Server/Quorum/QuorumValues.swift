@@ -74,6 +74,8 @@ package struct QuorumSettings: Equatable, Sendable {
     package var observersKeepLog = true
     /// Whether this server, as a leader, accepts the extended writes of ClickHouse Keeper.
     package var resolvesExtendedWrites = false
+    /// Whether this server, as a leader, logs each move of a session to a new connection.
+    package var logsSessionMoves = false
     /// How long to keep dialing a leader that refuses connections, in milliseconds.
     package var leaderPatience: Int64 = 1000
     /// The time, in milliseconds, after which a leader without a settled epoch gives up as soon as

@@ -33,6 +33,9 @@ struct MutantHunt {
                     if mutant.isOfLocks {
                         return SimulationRun(.locks, seed: seed).report().failure
                     }
+                    if mutant.isOfMoves {
+                        return SimulationRun(.moves, seed: seed).report().failure
+                    }
                     if mutant.isOfDisasters {
                         return SimulationRun(.disasters, seed: seed).report().failure
                     }
@@ -71,6 +74,14 @@ struct MutantHunt {
         /// Whether only the holders of locks can show the mutant.
         fileprivate var isOfLocks: Bool {
             [.leaseMissing, .leaseWithoutMajority, .lateAnswersSent].contains(self)
+        }
+
+        /// Whether only connections that outlive their leader can show the mutant.
+        fileprivate var isOfMoves: Bool {
+            [
+                .movedSessionKept, .moveAnsweredEarly, .keptThroughSnapshot, .keptUnderAnyLeader,
+                .survivorSentAgain, .lostSyncAnswered, .leaseEndsWithLeader,
+            ].contains(self)
         }
 
         /// Whether only the loss of a majority can show the mutant.

@@ -12,7 +12,7 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
-        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --disasters, --files or --repairs
+        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files or --repairs
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -41,7 +41,8 @@ struct Simulate {
             // to be lost.
             program.campaign.kinds =
                 serverKinds
-                + (program.wantsDigests ? [] : [.recipes, .locks, .disasters, .files, .copies])
+                + (program.wantsDigests
+                    ? [] : [.recipes, .locks, .moves, .disasters, .files, .copies])
         }
         OwnProcess.end(program.run())
     }
@@ -60,6 +61,7 @@ struct Simulate {
             case "--ensemble": campaign.kinds.append(.ensemble)
             case "--planned": campaign.kinds.append(.planned)
             case "--repairs": campaign.kinds.append(.repairs)
+            case "--moves": campaign.kinds.append(.moves)
             case "--locks": campaign.kinds.append(.locks)
             case "--recipes": campaign.kinds.append(.recipes)
             case "--disasters": campaign.kinds.append(.disasters)

@@ -245,6 +245,8 @@ extension Learner {
         if packet.kind == .upToDate {
             context.leaderResolvesExtendedWrites =
                 packet.data?.starts(with: QuorumPacket.extendedWritesMark) ?? false
+            let logsMoves = packet.data?.suffix(4) == QuorumPacket.loggedMovesMark[...]
+            context.epochOfLoggedMoves = logsMoves ? epoch : nil
             receivedUpToDate(epoch, &context)
         } else {
             receivedProposalOrCommit(packet, &context)

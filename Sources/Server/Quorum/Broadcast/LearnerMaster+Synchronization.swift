@@ -120,7 +120,11 @@ extension LearnerMaster {
             if Self.self == ObserverMaster.self { context.leaderResolvesExtendedWrites } else {
                 context.settings.resolvesExtendedWrites
             }
-        let data = isExtended ? QuorumPacket.extendedWritesMark : nil
+        var data = isExtended ? QuorumPacket.extendedWritesMark : nil
+        // The leader cannot tell a follower's clients from those of its observers.
+        if Self.self == Leader.self, context.settings.logsSessionMoves {
+            data = (data ?? []) + QuorumPacket.loggedMovesMark
+        }
         context.effects.send(learners[index].link, QuorumPacket(.upToDate, zxid: .none, data: data))
         learners[index].phase = .serving
         // The learner may have waited long for the quorum, so its silence counts from now.
@@ -133,6 +137,8 @@ extension QuorumPacket {
     ///
     /// Apache ZooKeeper and earlier releases of Aviary send no data there, and ignore it.
     static let extendedWritesMark = Array("KEEP".utf8)
+    /// The end of that data, from a leader that logs the moves of sessions.
+    static let loggedMovesMark = Array("MOVE".utf8)
 }
 
 extension Proposal {

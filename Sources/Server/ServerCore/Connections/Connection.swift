@@ -2,6 +2,7 @@ import AviaryDigestMD5
 import AviaryJute
 import AviaryRecords
 import DequeModule
+import Quorum
 
 /// One client's connection: its session, its open requests and its unsent replies.
 ///
@@ -74,6 +75,16 @@ final class Connection {
         var isInWindow = false
         /// The operations of a write in Keeper's dialect.
         var extended: ExtendedMulti?
+        /// A write or sync as the leader has got it, because the next leader may need it again.
+        var sent: ForwardedRequest?
+
+        var isWrite: Bool { if case .write = kind { true } else { false } }
+
+        /// Marks the request as done if it is a sync.
+        mutating func completeSync() {
+            guard case .sync(let path, _) = kind else { return }
+            (kind, sent) = (.sync(path: path, isDone: true), nil)
+        }
     }
 
     let id: ConnectionID
@@ -127,6 +138,10 @@ final class Connection {
     /// Learner only: writes of earlier connections of the session whose results are still to come,
     /// at whatever zxid.
     var predecessorWrites = Deque<Xid>()
+    /// The committed moves of the session since the handshake began, without the move to this connection.
+    var moveCount = 0
+    /// Whether the connection has been paused until there is a leader.
+    var waitsForLeader = false
     /// Whether the connection is in the replica's list of connections with output.
     var isDirty = false
     /// Whether the connection is in the list of those whose notifications wait.

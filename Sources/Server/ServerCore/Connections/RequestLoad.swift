@@ -74,6 +74,4 @@ struct RequestLoad {
 
     /// Returns the connection that has waited longest, and removes it.
     mutating func takeWaiting() -> ConnectionID? { waiting.popFirst() }
-
-    mutating func forgetWaiting() { waiting.removeAll() }
 }

@@ -24,9 +24,9 @@ extension Replica {
         }
         weighRemovals(in: multi)
         let request = WriteRequest.multi(multi.operations.map(\.request))
-        guard beginWrite(request, xid, type, connection, extended: multi) else { return }
+        beginWrite(request, xid, type, connection, extended: multi)
         guard isTranslated else {
-            return forward(xid, isOrdinary ? .multi : .extendedMulti, multi.body, connection)
+            return submit(xid, isOrdinary ? .multi : .extendedMulti, multi.body, connection)
         }
         // The write may need another try, and later requests must not pass it.
         pause(connection)

@@ -170,14 +170,14 @@ extension Replica {
     /// A server that proposes transactions itself compares the zxid. A learner compares the session
     /// and the xid. A client that takes over a session counts its xids from the start again: see
     /// `isOfPredecessor`.
-    private func isResult(
+    func isResult(
         _ header: TransactionHeader, of request: Connection.Outstanding
     ) -> Bool {
         guard case .write = request.kind, request.xid == header.cxid,
             header.type == (request.extended == nil ? request.type : .multi)
                 || header.type == .error
         else { return false }
-        return !isPrimary || request.zxid == header.zxid
+        return request.zxid.map { $0 == header.zxid } ?? !isPrimary
     }
 
     private func writeResult(

@@ -153,6 +153,7 @@ extension Replica {
 
     /// Discards the database in memory and reads it from disk again.
     func reloadDatabase() throws(StorageError) {
+        treeWillBeReplaced()
         abandonSnapshot()
         try disk.flush()
         let report = try recoverDatabase()
@@ -161,6 +162,7 @@ extension Replica {
 
     /// Replaces the database by the leader's snapshot.
     func loadSnapshot(_ stream: [UInt8], _ zxid: Zxid) {
+        treeWillBeReplaced()
         abandonSnapshot()
         let loaded = database.load(stream, through: zxid)
         if let problem = loaded.problem {
@@ -176,6 +178,7 @@ extension Replica {
     /// Applies the transactions that belong to the leader's snapshot, as if the snapshot contained
     /// them.
     func extendSnapshot(_ proposals: [Proposal]) {
+        treeWillBeReplaced()
         do throws(UnreadableTransaction) {
             sessions.replace(by: try database.extend(sessions.timeouts, by: proposals))
             checkLargeZnodes()
@@ -194,7 +197,9 @@ extension Replica {
     var logReadSizeMax: Int64 {
         let factor = settings.quorum?.snapshotSizeFactor ?? 0
         guard factor > 0 else { return .max }
-        return Int64(Double(database.snapshotSize) * factor)
+        // A learner that holds connections would lose them by a snapshot.
+        let least: Int64 = now.monotonicMilliseconds < hold.othersHoldUntil ? 256 << 20 : 0
+        return max(least, Int64(Double(database.snapshotSize) * factor))
     }
 
     /// Writes the database to a snapshot and waits until it is durable.

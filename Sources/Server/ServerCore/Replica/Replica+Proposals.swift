@@ -20,8 +20,7 @@ extension Replica {
         _ request: WriteRequest, type: OpCode, session: SessionID, xid: Xid,
         credentials: [Identity], owner: SessionOwner?
     ) -> Zxid? {
-        guard nextZxid.counter != .max || rollOver() else { return nil }
-        let zxid = nextZxid
+        guard let zxid = takeZxid() else { return nil }
         preparation.pending.willPrepare(over: tree)
         let context = Preparation.Context(
             tree: tree, zxid: zxid, time: now.wallMilliseconds, session: session,
@@ -63,6 +62,15 @@ extension Replica {
             explain: { self.log(.warning, $0) })
     }
 
+    /// Whether the peer still leads the epoch of this server's role; its effects can be waiting.
+    var isInOwnEpoch: Bool { role == .leading(nextZxid.epoch) }
+
+    private func takeZxid() -> Zxid? {
+        let zxid = nextZxid
+        guard role == .standalone || role == .leading(zxid.epoch) else { return nil }
+        return zxid.counter != .max ? zxid : rollOver() ? nextZxid : nil
+    }
+
     private var nextZxid: Zxid {
         if role == .standalone { return writes.lastZxid.next }
         return peer?.nextZxid ?? .zero
@@ -87,7 +95,7 @@ extension Replica {
     ///
     /// Returns whether there is a next zxid now.
     ///
-    /// In an ensemble the leadership ends, all clients are disconnected, and the next election
+    /// In an ensemble the leadership ends, and the next election
     /// begins a new epoch. A standalone server continues with the next epoch.
     private func rollOver() -> Bool {
         guard role == .standalone else {
@@ -142,8 +150,9 @@ extension Replica {
     ///
     /// Watchers are notified before the client that asked for the write.
     func apply(_ transaction: Transaction) {
-        accounting.beginAnswer()
         let header = transaction.header
+        if hold.isActive { prepareAnswer(to: header) }
+        accounting.beginAnswer()
         let timeToLiveCount = tree.timeToLiveCount
         let applied = database.apply(transaction)
         switch transaction.body {
@@ -161,7 +170,8 @@ extension Replica {
         if tree.hasLargeZnodes { checkLargeZnodes() }
         fireWatches(applied.events, of: header)
         preparation.pending.applied(header.zxid)
-        answerWrite(transaction, applied)
+        if !(Mutant.survivorSentAgain.isOn && hold.isActive) { answerWrite(transaction, applied) }
+        if header.cxid == .moved, header.type == .error { moved(header) }
     }
 
     private func trackSession(_ transaction: Transaction) {
@@ -188,15 +198,13 @@ extension Replica {
 }
 
 extension Replica {
-    /// Proposes an error for a learner's request that cannot be decoded, because the learner waits
-    /// for a transaction.
-    func proposeUnreadable(_ request: ForwardedRequest) {
-        guard nextZxid.counter != .max || rollOver() else { return }
-        let zxid = nextZxid
+    /// Proposes a transaction that changes nothing; returns its zxid as `propose` does for a write.
+    func propose(error: ErrorCode, session: SessionID, xid: Xid) -> Zxid? {
+        guard let zxid = takeZxid() else { return nil }
         let header = TransactionHeader(
-            session: request.session, cxid: request.cxid, zxid: zxid, time: now.wallMilliseconds,
-            type: .error)
-        propose(Transaction(header: header, body: .error(.marshallingError)))
+            session: session, cxid: xid, zxid: zxid, time: now.wallMilliseconds, type: .error)
+        propose(Transaction(header: header, body: .error(error)))
+        return zxid
     }
 }
 

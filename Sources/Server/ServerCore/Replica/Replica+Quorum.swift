@@ -48,6 +48,7 @@ extension Replica {
     }
     /// Handles bytes from a quorum port, cut at any place.
     package func quorumReceived(_ link: LinkID, _ bytes: RawSpan, _ now: Moment) {
+        if !hold.isActive { hold.heardAt = now.monotonicMilliseconds }
         tell(now) { $0?.quorumReceived(link, bytes, now: $1) }
     }
     /// Handles the end of a link between quorum ports.
@@ -78,7 +79,7 @@ extension Replica {
     /// The latest time for the next call of `hitDeadline`, in monotonic milliseconds; nil if none
     /// is needed.
     package var nextDeadline: Int64? {
-        var earliest = min(peer?.nextDeadline ?? .max, leases.nextDeadline)
+        var earliest = min(peer?.nextDeadline ?? .max, leases.nextDeadline, hold.nextCheck)
         if isPrimary {
             earliest = min(
                 earliest, sessions.tracker.nextDeadline ?? .max, reaper.nextDeadline ?? .max)
@@ -97,6 +98,7 @@ extension Replica {
         continueTransfers()
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         checkLeases()
+        if hold.nextCheck <= now.monotonicMilliseconds { checkHold() }
         expireSessions()
         expireLocalSessions()
         closeSilentConnections()
@@ -184,7 +186,7 @@ extension Replica {
         switch effect {
         case .deliver(let proposal): deliver(proposal)
         case .roleChanged(let role): roleChanged(role)
-        case .forwarded(let link, let request): forwarded(request, from: link)
+        case .forwarded(let link, let request): _ = order(request, from: link)
         case .sessionsTouched(_, let touches):
             for touch in touches {
                 _ = sessions.tracker.touch(
@@ -192,11 +194,7 @@ extension Replica {
             }
         case .revalidateAsked(let link, let session, let timeout):
             if session != .none { metrics.add(.revalidateCount) }
-            if isEnding(session) { return awaitEnd(of: session, for: link) }
-            let isValid = sessions.tracker.touch(
-                session, timeout: timeout, now: now.monotonicMilliseconds)
-            if isValid { sessions.tracker[session]?.owner = .learner(link) }
-            peer?.answerRevalidate(link, session, isValid: isValid)
+            move(session, to: .learner(link), timeout: timeout)
         case .revalidated(let session, let isValid): revalidated(session, isValid: isValid)
         case .sessionLeft(let session): left(session)
         case .syncCompleted: syncCompleted()
@@ -205,21 +203,23 @@ extension Replica {
         }
     }
 
-    /// Handles a request that a learner has forwarded for its client.
-    private func forwarded(_ request: ForwardedRequest, from link: LinkID) {
+    /// Handles a write or sync as the leader, and returns the zxid of a write.
+    ///
+    /// `link`: the learner that has forwarded it; nil for a client of this server.
+    func order(_ request: ForwardedRequest, from link: LinkID?) -> Zxid? {
         if request.type == .sync {
-            peer?.answerSync(link)
-            return
+            if isInOwnEpoch { peer?.answerSync(link) }
+            return nil
         }
         var reader = JuteReader(request.body.rawSpan)
         do throws(JuteError) {
             let write = try WriteRequest(type: request.type, from: &reader)
-            propose(
+            return propose(
                 write, type: request.type, session: request.session, xid: request.cxid,
-                credentials: request.identities, owner: .learner(link))
+                credentials: request.identities, owner: link.map { .learner($0) } ?? .local)
         } catch {
             // The learner waits for a result, so this failure needs a transaction too.
-            proposeUnreadable(request)
+            return propose(error: .marshallingError, session: request.session, xid: request.cxid)
         }
     }
 
@@ -231,19 +231,16 @@ extension Replica {
         let index = connection.outstanding.firstIndex {
             if case .sync(_, isDone: false) = $0.kind { true } else { false }
         }
-        guard let index, case .sync(let path, _) = connection.outstanding[index].kind else {
-            return
-        }
+        guard let index else { return }
         accounting.begin(now)
-        connection.outstanding[index].kind = .sync(path: path, isDone: true)
+        connection.outstanding[index].completeSync()
         answerReady(connection)
     }
 
     private func roleChanged(_ new: QuorumRole) {
         stopwatch.roleChanged(now: now.monotonicMilliseconds)
-        closeAllSessions()
-        awaited.forgetWrites()
-        leases = LeaseRenewals()
+        if new == .looking { beginHold() } else if !hold.isActive { closeAllSessions() }
+        leases = LeaseRenewals(nextCheck: leases.nextCheck)
         leaveReadOnlyMode()
         writes.removeAll()
         reaper.stop()
@@ -269,7 +266,10 @@ extension Replica {
         }
         events.noteRole(role, now)
         log(.info, roleDescription)
-        if new != .looking { endWaiting() }
+        guard new != .looking else { return }
+        endHold()
+        awaited.forgetWrites()
+        endWaiting()
     }
 
     private var roleDescription: String {

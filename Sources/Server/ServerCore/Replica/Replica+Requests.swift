@@ -51,6 +51,7 @@ extension Replica {
     /// Returns false if the session has ended: the request is dropped, because the connection is
     /// about to be closed.
     func touch(_ connection: Connection) -> Bool {
+        if hold.isActive { return true }
         if connection.isLocal {
             guard let tracked = connection.tracked, !tracked.isClosing else { return false }
             sessions.local.touch(tracked, now: now.monotonicMilliseconds)
@@ -131,7 +132,8 @@ extension Replica {
         enqueue(connection, xid: xid, .sync, .sync(path: path, isDone: role == .standalone))
         if role != .standalone {
             awaited.expectSync(connection.id, isOurs: false)
-            if isPrimary { peer?.answerSync(nil) } else { forward(xid, .sync, body, connection) }
+            submit(xid, .sync, body, connection)
+            if isInOwnEpoch { peer?.answerSync(nil) }
         }
         answerReady(connection)
     }
@@ -149,18 +151,19 @@ extension Replica {
             return refuse(xid, type, with: .marshallingError, connection)
         }
         if connection.isLocal, type == .closeSession { return closeLocalSession(xid, connection) }
-        if beginWrite(request, xid, type, connection) {
-            forward(xid, type, (try? whole.readBytes(count: whole.remaining)) ?? [], connection)
+        beginWrite(request, xid, type, connection)
+        if role != .standalone {
+            submit(xid, type, (try? whole.readBytes(count: whole.remaining)) ?? [], connection)
         }
         // Requests that a client has pipelined after a close get no answer.
         if type == .closeSession { pause(connection) }
     }
 
-    /// Queues a write, and proposes it if this server can; returns whether the caller must forward it.
+    /// Queues a write, and proposes it if this server can.
     func beginWrite(
         _ request: WriteRequest, _ xid: Xid, _ type: OpCode, _ connection: Connection,
         extended: ExtendedMulti? = nil
-    ) -> Bool {
+    ) {
         var refusal: ErrorCode?
         if connection.isLocal, request.createsEphemeral {
             if settings.localSessionsUpgradingEnabled {
@@ -177,12 +180,22 @@ extension Replica {
         }
         if let refusal { connection.outstanding[last].refusal = refusal }
         if let extended { connection.outstanding[last].extended = extended }
-        guard isPrimary else { return true }
+        guard isPrimary else { return }
         let zxid = propose(
             request, type: type, session: connection.session, xid: xid,
             credentials: connection.credentials, owner: .local)
         connection.outstanding[last].zxid = zxid
-        return false
+    }
+
+    /// Keeps the last queued request for the next leader; a learner also forwards it.
+    func submit(_ xid: Xid, _ type: OpCode, _ body: [UInt8], _ connection: Connection) {
+        let request = ForwardedRequest(
+            session: connection.session, cxid: xid, type: type, body: body,
+            identities: connection.credentials)
+        if !isPrimary { peer?.forward(request) }
+        if hold.epoch != nil {
+            connection.outstanding[connection.outstanding.count - 1].sent = request
+        }
     }
 
     func forward(_ xid: Xid, _ type: OpCode, _ body: [UInt8], _ connection: Connection) {

@@ -98,6 +98,7 @@ extension Replica {
             ask(.handshake(connection.id))
         } else {
             metrics.add(.connectionRevalidateCount)
+            connection.moveCount = -1
             awaited.expectSession(session, at: connection.id)
             peer?.revalidate(session, timeout: connection.timeout)
         }
@@ -105,13 +106,7 @@ extension Replica {
 
     /// Lets a session continue at a connection, on a leader or a standalone server.
     func continueSession(_ connection: Connection) {
-        let session = connection.session
-        if isEnding(session) { return awaitEnd(of: session, connection) }
-        guard
-            sessions.tracker.touch(
-                session, timeout: connection.timeout, now: now.monotonicMilliseconds)
-        else { return refuseSession(connection) }
-        established(connection, session)
+        move(connection.session, to: .connection(connection.id), timeout: connection.timeout)
     }
 
     func refuseSession(_ connection: Connection) {
@@ -156,7 +151,6 @@ extension Replica {
             connection.tracked = sessions.local[session]
         } else if isPrimary {
             connection.tracked = sessions.tracker[session]
-            connection.tracked?.owner = .local
         }
         // After a slow handshake, the response waits for a new confirmation.
         if connection.lease?.isFresh(at: now.monotonicMilliseconds) == false {
@@ -195,10 +189,11 @@ extension Replica {
     /// Disconnects every client that has a session here or is about to get one.
     func closeAllSessions() { closeClients { $0.state != .fresh } }
 
-    private func closeClients(_ isMeant: (Connection) -> Bool) {
+    /// Disconnects some clients, and forgets all questions to the leader.
+    func closeClients(_ isMeant: (Connection) -> Bool) {
         for connection in clients.sorted where isMeant(connection) { close(connection) }
         awaited.forgetClients()
-        load.forgetWaiting()
+        takers.removeAll()
         endWaiters.removeAll()
     }
 }

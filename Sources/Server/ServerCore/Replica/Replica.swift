@@ -48,6 +48,9 @@ package final class Replica {
     /// committed.
     var endWaiters = EndWaiters()
     var leases = LeaseRenewals()
+    /// Leader only: the handshakes that wait for the commit of their move.
+    var takers: [Zxid: SessionTaker] = [:]
+    var hold = ConnectionHold()
     var clients: ClientTable
     var output: PendingOutput
     var turns: Turns

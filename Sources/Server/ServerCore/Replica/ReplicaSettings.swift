@@ -125,6 +125,9 @@ package struct ReplicaSettings: Sendable {
         min(packetSizeMax ?? requestSizeMax * 2, Transaction.sizeMax) - Transaction.overhead
     }
 
+    /// Whether connections outlive a leader (`aviary.keepConnections`).
+    var keepsConnections: Bool { quorum?.logsSessionMoves ?? false }
+
     /// The shortest session timeout granted, milliseconds.
     var timeoutMin: Int32 {
         sessionTimeoutMillisecondsMin >= 0

@@ -31,6 +31,8 @@ struct AwaitedAnswers {
         revalidating[session] = connection
     }
 
+    func connection(wanting session: SessionID) -> ConnectionID? { revalidating[session] }
+
     /// Returns the connection that wants a session, and forgets the question.
     mutating func takeSession(_ session: SessionID) -> ConnectionID? {
         revalidating.removeValue(forKey: session)
@@ -65,7 +67,7 @@ struct AwaitedAnswers {
 
     // MARK: The end of a leader
 
-    /// Forgets all questions of clients, which have been disconnected.
+    /// Forgets all questions of clients.
     mutating func forgetClients() {
         syncs.removeAll()
         revalidating.removeAll()

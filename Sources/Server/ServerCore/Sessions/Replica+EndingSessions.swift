@@ -4,7 +4,7 @@ import Quorum
 // A client may ask for a session whose end is proposed but not committed. The server answers that
 // the session has expired only after the commit. A leader that has lost its quorum, but does not
 // know it yet, could otherwise report a live session as expired. The wait is limited: either the
-// end is committed, or the leadership ends and all its connections are closed.
+// end is committed, or the leadership ends and these handshakes are closed.
 
 /// The clients and learners that wait until the end of a session is committed.
 struct EndWaiters {

@@ -22,9 +22,7 @@ extension Replica {
     func leaveUnclaimed(_ connection: Connection) {
         guard !isPrimary, connection.session != .none else { return }
         var writes = connection.predecessorWrites
-        for request in connection.outstanding {
-            if case .write = request.kind { writes.append(request.xid) }
-        }
+        for request in connection.outstanding where request.isWrite { writes.append(request.xid) }
         awaited.leave(writes, of: connection.session)
     }
 

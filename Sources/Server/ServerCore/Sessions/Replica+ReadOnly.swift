@@ -14,8 +14,6 @@ extension Replica {
     }
 
     /// Ends read-only mode, because there is a quorum or will be one.
-    ///
-    /// Its clients have been disconnected.
     func leaveReadOnlyMode() {
         leaderless.endReadOnlyMode(restart: nil)
         sessions.removeAllLocal()
@@ -25,6 +23,7 @@ extension Replica {
         let hasBegun = leaderless.beginReadOnlyMode(
             isLooking: role == .looking, now: now.monotonicMilliseconds)
         guard hasBegun else { return }
+        giveUpHold("read-only mode begins")
         log(.info, "READ-ONLY: there is no quorum. Clients can read data up to zxid \(lastZxid)")
     }
 

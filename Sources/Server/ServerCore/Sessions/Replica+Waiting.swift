@@ -1,15 +1,20 @@
 // Between two leaders, a new client waits for a moment and is not disconnected.
 //
-// When a server loses its leader, its clients go to the next server, which has lost the leader too.
+// The clients of a lost leader go to the next server, which has no leader yet.
 // A client that is refused everywhere pauses before it tries again, for longer than the ensemble
 // has no leader. The server has read nothing from such a waiting connection, so it owes no reply,
 // and no old request can arrive late.
 
 extension Replica {
-    /// Whether a client that wants a session must wait.
+    /// Whether a client must wait.
     ///
     /// If so, the wait begins now.
     func waitsForLeader(_ connection: Connection) -> Bool {
+        if hold.isActive, connection.state == .established {
+            connection.waitsForLeader = true
+            pause(connection)
+            return true
+        }
         let limit = stopwatch.roleSince + LeaderlessService.patience
         guard connection.state == .fresh, role == .looking, !isServing,
             now.monotonicMilliseconds < limit

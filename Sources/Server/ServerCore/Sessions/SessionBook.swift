@@ -86,7 +86,7 @@ struct SessionBook {
     /// Removes a local session, because it has ended or becomes global.
     mutating func removeLocal(_ session: SessionID) { local.remove(session) }
 
-    /// Forgets all local sessions, whose clients have been disconnected.
+    /// Forgets all local sessions.
     mutating func removeAllLocal() { local = SessionTracker(tickMilliseconds: tick) }
 
     /// Returns the local sessions that were silent for too long, each once, ascending by id.

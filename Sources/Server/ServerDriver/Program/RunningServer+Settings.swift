@@ -83,6 +83,7 @@ extension RunningServer {
         settings.observerReconnectDelay = configuration.observerReconnectDelay
         settings.observersKeepLog = configuration.observersKeepLog
         settings.resolvesExtendedWrites = configuration.hasKeeperExtensions
+        settings.logsSessionMoves = configuration.keepsConnections
         settings.apply(configuration.quorumLimits)
         return settings
     }

@@ -22,7 +22,9 @@ extension EnsembleSimulation {
                 inspect(number)
             } else if clients[number].isOperator {
                 operate(number)
-            } else if admin is SupervisedRepairs || holders != nil, random.chance(7, in: 8) {
+            } else if admin is SupervisedRepairs || holders != nil && !movesLeader,
+                random.chance(7, in: 8)
+            {
                 // Most of such a run is waiting time.
                 break
             } else if admin != nil, isCalm, random.chance(3, in: 4) {
@@ -48,7 +50,8 @@ extension EnsembleSimulation {
     }
 
     private func hangUp(_ number: Int) {
-        if let end = clients[number].end { network.close(end, now: now) }
+        let isSilent = movesLeader && !isCalm && random.chance(1, in: 2)
+        if let end = clients[number].end, !isSilent { network.close(end, now: now) }
         clients[number].disconnect()
     }
 
@@ -57,7 +60,12 @@ extension EnsembleSimulation {
 
     private func request(_ number: Int) {
         guard clients[number].pending.count < 8, mayAsk else { return }
-        if isReconfiguring, admin == nil, number == 0, random.chance(1, in: 12) {
+        if movesLeader, random.chance(1, in: 30) {
+            return send(number, .handOver(to: random.number(1...membership.voters.count)))
+        }
+        if isReconfiguring, admin == nil, number == 0, !movesLeader || seed % 8 == 3,
+            random.chance(1, in: 12)
+        {
             return changeMembers(number)
         }
         for _ in 0..<random.number(1...3) {

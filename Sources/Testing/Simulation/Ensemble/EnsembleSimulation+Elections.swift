@@ -23,6 +23,7 @@ extension EnsembleSimulation {
     func logged(_ level: LogLevel, _ text: String, _ host: Int) {
         trace { "\(servers[host].id) \(text)" }
         judge(text, host)
+        if text.hasPrefix("Client connections") { count(String(text.prefix { $0 != ":" })) }
         if level >= .error { count("error logged") }
     }
 

@@ -63,41 +63,6 @@ extension EnsembleSimulation {
         }
     }
 
-    private func settings(of server: SimulatedServer) -> ReplicaSettings {
-        var quorum = QuorumSettings(
-            myID: server.id, tickTime: EnsembleSimulation.tickTime, connectTimeout: 400)
-        quorum.committedLogCountMax = 20
-        quorum.bootstrapPatience = 300
-        (quorum.verifiesPeers, quorum.token) = (admin != nil, UInt64(now))
-        quorum.snapshotSizeFactor = seed % 4 == 0 ? 0.33 : 0
-        quorum.observerMasterPort = seed % 3 == 1 ? UInt16(EnsembleSimulation.observersPort) : nil
-        quorum.observersKeepLog = observersKeepLog
-        quorum.reconfigEnabled = isReconfiguring
-        quorum.leaderTimeout = leaderTimeout
-        // Server 2 stands for a leader without the extensions.
-        quorum.resolvesExtendedWrites = speaksKeeper && server.id != ServerID(2)
-        var settings = ReplicaSettings(
-            server: server.id, quorum: quorum, membership: server.files.committed)
-        settings.reconfigEnabled = isReconfiguring
-        settings.standaloneEnabled = false
-        settings.access.skipsACLs = true
-        settings.lastSeenMembership = server.files.proposed
-        settings.tickTimeMilliseconds = Int32(EnsembleSimulation.tickTime)
-        settings.snapshotTransactionCount = snapshotTransactionCount
-        // Much happens between small slices.
-        if seed % 5 < 2 || seed % 10 == 7 { settings.transferSliceBytes = 200 }
-        settings.shares = ShareSettings()
-        // With tiny turns, nearly every request and notification waits.
-        if seed % 7 >= 5, powerGoesAt == nil {
-            settings.shares.turnWork = 2
-            settings.shares.wideWindow = 5000
-            settings.shares.narrowWindow = 1
-            settings.shares.notifiedPerTurn = 1
-            settings.shares.sharedBytesMin = 4
-        }
-        return settings
-    }
-
     /// Crashes a server, with a power failure of its disk.
     func crash(_ host: Int) {
         guard servers[host].replica != nil else { return }

@@ -87,6 +87,8 @@ package final class EnsembleSimulation {
     private let disasters: Disasters?
     /// Whether servers lose whole files in this run; only then do they keep their `KnownZxids`.
     let losesFiles: Bool
+    /// Whether the leader moves often, and clients leave connections without closing them.
+    let movesLeader: Bool
     /// The last configuration that the operator has read, to avoid parsing the same text again.
     var consulted: (text: [UInt8], membership: Membership)?
     var isOperatorDone = false
@@ -116,7 +118,7 @@ package final class EnsembleSimulation {
         limits: RunLimits = RunLimits(), powerGoesAt: CrashPoint? = nil, isTraced: Bool = false,
         naming: ServerNaming = .plain, operator admin: (any SimulatedOperator)? = nil,
         guestCount: Int = 0, hasDisasters: Bool = false, losesFiles: Bool = false,
-        hasLockHolders: Bool = false
+        hasLockHolders: Bool = false, movesLeader: Bool = false
     ) {
         self.seed = seed
         self.powerGoesAt = powerGoesAt
@@ -128,7 +130,7 @@ package final class EnsembleSimulation {
         self.startTime = startTime
         self.isTraced = isTraced
         self.naming = naming
-        self.losesFiles = losesFiles
+        (self.losesFiles, self.movesLeader) = (losesFiles, movesLeader)
         self.disasters = hasDisasters ? Disasters(seed: seed) : nil
         self.packetChecker = PacketChecker(
             observersKeepLog: EnsembleSimulation.observersKeepLog(seed))
@@ -136,7 +138,7 @@ package final class EnsembleSimulation {
         self.network = SimulatedNetwork(random: random.fork())
         let voters = admin == nil ? [3, 3, 3, 5][random.below(4)] : 3
         let observers = admin == nil ? [0, 0, 1][random.below(3)] : 0
-        self.isReconfiguring = admin != nil || random.chance(1, in: 2)
+        self.isReconfiguring = admin != nil || movesLeader || random.chance(1, in: 2)
         let spares = admin != nil ? 9 : isReconfiguring ? random.number(0...2) : 0
         let members = (1...voters + observers).map { number in
             naming.member(number, number <= voters ? .participant : .observer)
@@ -353,7 +355,9 @@ package final class EnsembleSimulation {
                 losesFiles
                 ? "files"
                 : admin == nil ? "ensemble" : admin is SupervisedRepairs ? "repairs" : "planned"
-            let kind = disasters != nil ? "disasters" : holders != nil ? "locks" : usual
+            let kind =
+                disasters != nil
+                ? "disasters" : movesLeader ? "moves" : holders != nil ? "locks" : usual
             failure = "\(kind) seed \(seed), \(now) us: \(reason)"
             trace { reason }
         }

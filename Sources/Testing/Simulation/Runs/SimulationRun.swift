@@ -14,6 +14,8 @@ package struct SimulationRun: Sendable {
         case recipes
         /// Complete servers that are cut off from each other, and clients that hold locks.
         case locks
+        /// The same with busy clients, while the leader and the sessions move all the time.
+        case moves
         /// Complete servers, and what would be left if some of them lost their disks.
         case disasters
         /// Complete servers that also lose whole logs and snapshots.
@@ -81,14 +83,15 @@ package struct SimulationRun: Sendable {
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
                 counts: simulation.counts)
-        case .ensemble, .planned, .recipes, .locks, .disasters, .files, .repairs:
+        case .ensemble, .planned, .recipes, .locks, .moves, .disasters, .files, .repairs:
             let simulation = EnsembleSimulation(
                 seed: seed, limits: limits, isTraced: isTraced,
                 operator: kind == .planned
                     ? PlannedChange(seed: seed)
                     : kind == .repairs ? SupervisedRepairs(seed: seed) : nil,
                 guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters,
-                losesFiles: kind == .files, hasLockHolders: kind == .locks)
+                losesFiles: kind == .files, hasLockHolders: kind == .locks || kind == .moves,
+                movesLeader: kind == .moves)
             let failure = simulation.run()
             return Report(
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
