@@ -25,7 +25,12 @@ package enum MachineProbe {
         guard facts.exists else { return facts }
         facts.isWritable = Files.may([.write, .execute], place)
         facts.freeBytes = try? fileSystem.freeSpace(at: place)
-        if facts.isWritable, measuresSpeed { facts.syncMilliseconds = timeOfSync(in: place) }
+        if facts.isWritable, measuresSpeed {
+            // `Files.may` answers for root, also while it acts as the user of the servers.
+            do throws(StorageError) { facts.syncMilliseconds = try timeOfSync(in: place) } catch {
+                facts.isWritable = error.code != .permission
+            }
+        }
         do throws(StorageError) {
             facts.identity = try IdentityCheck.Place(lookingAt: path, in: fileSystem)
         } catch { facts.isIdentityDamaged = error.code == .damaged }
@@ -33,10 +38,10 @@ package enum MachineProbe {
     }
 
     /// Returns the median time of five syncs of a page, in milliseconds.
-    private static func timeOfSync(in directory: String) -> Double? {
+    private static func timeOfSync(in directory: String) throws(StorageError) -> Double? {
         let fileSystem = POSIXFileSystem()
         let path = directory + "/.aviary-doctor"
-        guard let file = try? fileSystem.open(path, .replace) else { return nil }
+        let file = try fileSystem.open(path, .replace)
         defer { try? fileSystem.remove(path) }
         let page = [UInt8](repeating: 0, count: 4096)
         var times: [Double] = []
