@@ -9,6 +9,7 @@ import pytest
 from harness import clients, closed, places, previous
 from harness.launcher import Launcher
 from harness.load import Load, end
+from harness.ssh import write_spec
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(900)]
@@ -130,3 +131,16 @@ def test_upgrade_change_and_rollback(way, aviary, make_server, request, tmp_path
     aviary.do("down")
     for name in ("mixed-1", "mixed-2", "changed", "back"):
         restore(name)
+
+
+def test_a_new_machine_adopts_hosts_that_have_no_record(machines, launcher, aviary, kazoo, tmp_path):
+    spec, second = write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), Launcher(tmp_path / "second")
+    aviary.do("up", spec, "--detach")
+    aviary.do("cli", "create", "/kept", "1")
+    aviary.switch_off()
+    try:
+        for words in (["attach", spec, "--without-key"], ["apply"], ["replace", 1]):
+            second.do(*words)
+        assert set(second.servers()) == {2, 3, 4} and kazoo(second.addresses()).get("/kept")[0] == b"1"
+    finally:
+        second.switch_off()

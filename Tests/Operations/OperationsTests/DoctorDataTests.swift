@@ -74,6 +74,17 @@ struct DoctorDataTests {
         }
     }
 
+    @Test("a server that has just started gets time to copy the data")
+    func youngServer() {
+        var facts = DoctorTests.healthy
+        facts.servers[2].mode = nil
+        for (isYoung, verb) in [(true, "wait"), (false, "restart")] {
+            facts.servers[2].age = isYoung ? 5 : 600
+            let finding = Doctor.examine(facts).first { $0.code == "server-silent" }
+            #expect(finding?.remedy.plainText.hasPrefix("aviary \(verb)") == true)
+        }
+    }
+
     @Test("after an interrupted restore, the next start is the remedy, not a recovery")
     func interruptedRestore() {
         var facts = DoctorTests.healthy
