@@ -26,8 +26,10 @@ extraDeploy: []
 
 # --- The servers
 
-# Any key of zoo.cfg, such as `jute.maxbuffer: 4194304`. A change restarts the pods one by one.
+# Any key of zoo.cfg, such as `jute.maxbuffer: 4194304`. Most changes restart the pods one by one.
 config: {}
+# Pods take new limits without a restart. `auto` is off with an image.tag or image.digest, which may name an older release.
+liveSettings: auto
 tickTime: 2000
 initLimit: 10
 syncLimit: 5

@@ -141,12 +141,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case moveAnsweredEarly
     /// A server keeps its connections although it has replaced its tree.
     case keptThroughSnapshot
-    /// A server keeps its connections under every leader, not only that of the next epoch.
-    case keptUnderAnyLeader
     /// A server sends a write again although it has survived the change of leader.
     case survivorSentAgain
-    /// A server answers a sync that the former leader has lost, without asking the new one.
-    case lostSyncAnswered
     /// A connection loses its lease at a change of leader.
     case leaseEndsWithLeader
 

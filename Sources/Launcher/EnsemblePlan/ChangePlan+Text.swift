@@ -25,6 +25,7 @@ extension ChangePlan {
                     + String(repeating: " ", count: max(0, width - text.count))
                     + "  \(entry.margin.outlook)")
         }
+        if let cost { lines += ["", cost] }
         if let obstacle {
             lines += [
                 "", "The plan ends here: \(obstacle.reason). Type: \(obstacle.advice.plainText)",
@@ -33,12 +34,26 @@ extension ChangePlan {
         return lines.joined(separator: "\n")
     }
 
+    /// What the plan does to the connections of applications; nil if that is unknown.
+    private var cost: String? {
+        let ending = entries.filter { $0.step.endedServer != nil }
+        guard !ending.isEmpty else { return entries.isEmpty ? nil : "No server restarts." }
+        let counts = ending.compactMap(\.connections)
+        guard counts.count == ending.count else { return nil }
+        let parts = zip(ending, counts).map { "\($1) at server \($0.step.server?.number ?? 0)" }
+        let total = counts.reduce(0, &+)
+        guard total > 0 else { return "No application is connected to these servers." }
+        return "This ends \(total.counted("connection")): \(parts.joined(separator: ", "))."
+            + (ending.count > 1 ? " A client that moves to a later one reconnects again." : "")
+    }
+
     /// Returns the plan as JSON; Documentation/CHANGE.md lists the fields.
     package func json(ensemble: String) -> JSONValue {
         let steps = entries.map { entry in
             JSONValue.fields([
                 "step": .string(entry.step.name), "server": JSONValue(entry.step.server?.number),
                 "text": .string(entry.step.text), "reasons": .list(entry.reasons.map(\.json)),
+                "connections": JSONValue(entry.connections),
                 "margin": .fields([
                     "count": .integer(entry.margin.count), "needed": .integer(entry.margin.needed),
                     "synced": .integer(entry.margin.synced),

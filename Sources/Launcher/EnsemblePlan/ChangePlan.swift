@@ -11,6 +11,8 @@ package struct ChangePlan: Equatable, Sendable {
         package var margin: QuorumMargin
         /// The changed settings that make the step necessary, if its text does not say them.
         package var reasons: [SettingChange] = []
+        /// The connections of applications that the server has now, if the step ends its process.
+        package var connections: Int?
     }
 
     /// The version of the committed configuration that the plan was made for.
@@ -59,7 +61,8 @@ package struct ChangePlan: Equatable, Sendable {
                 plan.entries.append(
                     Entry(
                         step: step, margin: margin(of: step, view),
-                        reasons: view.reasons(for: step)))
+                        reasons: view.reasons(for: step),
+                        connections: step.endedServer.flatMap { view.server($0)?.connections }))
                 let next = view.after(step)
                 // The servers' answers can contradict each other, for example a leader without
                 // voters.
@@ -153,13 +156,13 @@ extension EnsembleView {
         case .handOver(let id, let successor):
             next.update(id) { $0.mode = .follower }
             next.update(successor) { $0.mode = .leader }
-        case .restart(let id):
+        case .restart(let id), .reload(let id):
             if server(id)?.changesLogins ?? false { next.lockout = nil }
             next.update(id) { server in
                 server.isCurrent = true
-                server.pending = []
+                (server.pending, server.canReload) = ([], false)
             }
-            next.leave(id)
+            if step == .restart(id) { next.leave(id) }
         }
         return next
     }

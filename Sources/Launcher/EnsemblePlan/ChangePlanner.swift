@@ -227,6 +227,7 @@ package struct ChangePlanner: Sendable {
             !$0.isCurrent && committed.member($0.id) != nil && isMeant($0) && !goal.leaves($0)
         }
         guard let id = inOrder(outdated.map(\.id)).first else { return nil }
+        if view.server(id)?.canReload == true { return .step(.reload(id)) }
         let during = QuorumMargin(committed, synced: synced(during: .restart(id)))
         guard during.mayFail != nil || goal.isOutageAccepted else {
             return tooFew(.restart(id), during)

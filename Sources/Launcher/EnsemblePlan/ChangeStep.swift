@@ -28,6 +28,8 @@ package enum ChangeStep: Equatable, Sendable {
     case handOver(from: ServerID, to: ServerID)
     /// Restart a member with the desired settings and binary.
     case restart(ServerID)
+    /// Give a running member the desired settings; its clients stay connected.
+    case reload(ServerID)
 }
 
 extension ChangeStep {
@@ -36,7 +38,7 @@ extension ChangeStep {
         switch self {
         case .awaitQuorum, .replaceAll, .confirm: nil
         case .start(let id), .startJoiner(let id), .awaitSync(let id), .remove(let id),
-            .stop(let id), .retire(let id), .restart(let id):
+            .stop(let id), .retire(let id), .restart(let id), .reload(let id):
             id
         case .add(let member), .change(let member): member.id
         case .handOver(_, let successor): successor
@@ -59,6 +61,15 @@ extension ChangeStep {
         case .retire: "retire"
         case .handOver: "hand-over"
         case .restart: "restart"
+        case .reload: "reload"
+        }
+    }
+
+    /// The server whose process the step ends, and so its connections.
+    package var endedServer: ServerID? {
+        switch self {
+        case .restart(let id), .stop(let id): id
+        default: nil
         }
     }
 
@@ -68,6 +79,7 @@ extension ChangeStep {
         case .add, .change, .remove, .replaceAll: true
         // A hand-over keeps the members; only the version changes.
         case .awaitQuorum, .start, .startJoiner, .awaitSync, .confirm, .stop, .retire, .restart,
+            .reload,
             .handOver:
             false
         }
@@ -92,6 +104,7 @@ extension ChangeStep {
         case .handOver(let id, let successor):
             return "let server \(successor) lead, before server \(id) restarts"
         case .restart(let id): return "restart server \(id)"
+        case .reload(let id): return "reload server \(id)"
         }
     }
 

@@ -34,6 +34,12 @@ package struct ObservedServer: Equatable, Sendable {
     package var isCurrent: Bool
     /// The differences between the running settings and the desired ones.
     package var pending: [SettingChange] = []
+    /// Whether the server can take these without a restart.
+    package var canReload = false
+    /// The connections of applications; nil if the server does not count them.
+    package var connections: Int?
+    /// How many of them it has dropped at changes of leader, since its start.
+    package var droppedConnections: Int?
     /// Whether a signal has paused the process; `aviary resume` lets it continue.
     package var isPaused = false
     /// Whether another tool has started the server.
@@ -123,7 +129,7 @@ package struct EnsembleView: Equatable, Sendable {
     /// them.
     package func reasons(for step: ChangeStep) -> [SettingChange] {
         switch step {
-        case .restart(let id): server(id)?.pending ?? []
+        case .restart(let id), .reload(let id): server(id)?.pending ?? []
         case .change(let member): committed?.member(member.id)?.differences(to: member) ?? []
         case .remove(let id): move(of: id)
         default: []

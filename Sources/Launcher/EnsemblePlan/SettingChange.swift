@@ -16,6 +16,9 @@ package struct SettingChange: Equatable, Sendable {
         self.new = new
     }
 
+    /// A new content of the JAAS file.
+    package static let logins = SettingChange("JAAS users", nil, nil)
+
     /// Whether the values are secret and must not be shown.
     private var isSecret: Bool {
         let name = key.lowercased()
@@ -24,7 +27,7 @@ package struct SettingChange: Equatable, Sendable {
 
     /// The change as text, such as "maxClientCnxns 80 → 90".
     package var text: String {
-        if key == "roll" { return key }
+        if key == "roll" || self == .logins { return key }
         if isSecret { return "another \(key)" }
         if ["binary", "image"].contains(key), old == nil || new == nil {
             return "\(key) \(new ?? "of the launcher")"

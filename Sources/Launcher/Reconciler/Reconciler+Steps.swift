@@ -19,6 +19,7 @@ extension Reconciler {
         case .stop(let id): try await ask(about: id) { try await runtime.stop(id, view) }
         case .retire(let id): try await ask(about: id) { try await runtime.retire(id, view) }
         case .restart(let id): try await ask(about: id) { try await runtime.restart(id, view) }
+        case .reload(let id): try await askFirst(about: id) { try await runtime.reload(id) }
         case .add, .change, .remove, .replaceAll: try await reconfigure(step, view)
         case .handOver(_, let successor): await handOver(to: successor, view)
         case .confirm: await session.confirm(version: view.committed?.version)
@@ -31,12 +32,19 @@ extension Reconciler {
         guard startCounts[id, default: 0] < Reconciler.startCountMax else {
             throw await rollBack(id, because: .endedAfterStarts(Reconciler.startCountMax))
         }
+        let isDone = try await askFirst(about: id) {
+            try await runtime.start(id, joining: joining, view)
+        }
+        if isDone { startCounts[id, default: 0] += 1 }
+        return isDone
+    }
+
+    /// Performs an action whose failure changes nothing.
+    private func askFirst(
+        about id: ServerID, _ action: () async throws -> StepOutcome
+    ) async throws -> Bool {
         do {
-            let isDone = try await ask(about: id) {
-                try await runtime.start(id, joining: joining, view)
-            }
-            if isDone { startCounts[id, default: 0] += 1 }
-            return isDone
+            return try await ask(about: id, action)
         } catch ChangeFailure.stepFailed(let error) where !hasBegun && stepCount == 1 {
             // Nothing has changed, and the next change must not repeat this one.
             try await store.dropDesired()

@@ -31,6 +31,8 @@ package final class Reconciler {
     package private(set) var stepCount = 0
     /// Whether a step is done; from then on, the change can no longer be refused as a whole.
     private(set) var hasBegun = false
+    /// The connections of applications that the change has dropped.
+    package private(set) var drops = DropCount()
     var handOverCount = 0
     var startCounts: [ServerID: Int] = [:]
     private var awaited: (step: ChangeStep, since: Double)?
@@ -70,6 +72,7 @@ package final class Reconciler {
         let view = await observe()
         try await store.record(view)
         try checkAccess(view)
+        drops.observe(view)
         let adapted = runtime.adapted(goal, to: view)
         let decision = ChangePlanner.decide(view, adapted)
         let isLastRound = adapted.laterRounds.isEmpty
@@ -148,6 +151,7 @@ package final class Reconciler {
             return .again(afterMilliseconds: 20)
         }
         hasBegun = true
+        drops.performed(step, view)
         session.forgetRefusals()
         settings.tell(.ended(step, seconds: clock.now - begun))
         awaited = nil

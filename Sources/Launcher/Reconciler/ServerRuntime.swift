@@ -24,6 +24,8 @@ package protocol ServerRuntime: AnyObject {
     /// Restarts a member with its desired settings and binary.
     func restart(_ id: ServerID, _ view: EnsembleView) async throws -> StepOutcome
 
+    /// Gives a running member its desired settings.
+    func reload(_ id: ServerID) async throws -> StepOutcome
     /// Puts away what a stopped former member has left. It never deletes data.
     func retire(_ id: ServerID, _ view: EnsembleView) async throws -> StepOutcome
 
@@ -39,6 +41,9 @@ package protocol ServerRuntime: AnyObject {
 }
 
 extension ServerRuntime {
+    /// A runtime whose servers cannot reload is never asked.
+    package func reload(_ id: ServerID) -> StepOutcome { .waiting }
+
     /// A runtime that adds no later rounds to its goal is never asked.
     package func beginNextRound() -> Bool { false }
 }

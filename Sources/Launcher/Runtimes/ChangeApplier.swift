@@ -113,7 +113,8 @@ package final class ChangeApplier {
                 await probe.awaitFirstAnswer(
                     seconds: settings.timeout, unless: settings.isInterrupted)
             }
-            let felt = await probe.end()
+            var felt = await probe.end()
+            felt.droppedConnections = reconciler.drops.total
             return ChangeReport(
                 stepCount: stepCount, seconds: seconds, version: version, probe: felt,
                 failure: stepCount > 0 && felt.isUnanswered ? unproven : nil)

@@ -5,9 +5,14 @@ import Formats
 extension ProbeReport {
     /// The measurements of the test client in one line.
     ///
-    /// Example: "Test client during the change: 56 writes succeeded, 3 lost their connection (…).
+    /// Example: "Test client during the change: 56 writes succeeded, 3 lost their connection.
     /// Longest pause: 146 ms (restart server 3)."
     package var summary: String {
+        measurements
+            + (droppedConnections.map { " Connections of applications dropped: \($0)." } ?? "")
+    }
+
+    private var measurements: String {
         let title = "Test client during the change: "
         if isRefused, writes == 0 {
             return title + "it may not create a znode at /, so nothing was measured."
@@ -15,7 +20,7 @@ extension ProbeReport {
         var parts = ["\(writes.counted("write")) succeeded"]
         if failures > 0 {
             let whose = failures == 1 ? "its" : "their"
-            parts.append("\(failures) lost \(whose) connection (normal clients retry)")
+            parts.append("\(failures) lost \(whose) connection")
         }
         if sessionsLost > 0 { parts.append("\(sessionsLost.counted("session")) expired") }
         let pause = Int((longestGap * 1000).rounded())

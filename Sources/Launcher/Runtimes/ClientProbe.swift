@@ -24,6 +24,8 @@ package struct ProbeReport: Equatable, Sendable {
     package var longestGapLedByAviary: Double?
     /// Whether the test client has no permission to write, so that nothing was measured.
     package var isRefused = false
+    /// The connections of applications that the servers have dropped; nil if they do not count them.
+    package var droppedConnections: Int?
 
     /// Whether no write was answered, neither by an acknowledgement nor by the refusal of an ACL.
     var isUnanswered: Bool { writes == 0 && !isRefused }
@@ -38,7 +40,7 @@ package struct ProbeReport: Equatable, Sendable {
         let failed =
             failures == 0
             ? "none failed"
-            : "\(failures) lost their connection (normal clients retry)"
+            : "\(failures) lost their connection"
         return
             "test client: \(writes.counted("write")) succeeded, \(failed)\(lost), longest pause "
             + "\(Int((longestGap * 1000).rounded())) ms"

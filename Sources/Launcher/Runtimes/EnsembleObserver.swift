@@ -57,6 +57,9 @@ struct EnsembleObserver {
                 let (place, summary) = (all[index], summaries[index])
                 var server = place.observed(pid: pids[index])
                 server.mode = server.isRunning ? .init(summary) : nil
+                let figures = answers[index].figures
+                server.connections = figures.count("zk_application_connections")
+                server.droppedConnections = figures.count("zk_leader_change_connections_dropped")
                 if server.isRunning, server.mode == nil {
                     server.isPaused = place.files?.isPaused ?? false
                 }
@@ -137,6 +140,9 @@ extension EnsembleObserver {
                 server.files = .former
             }
             server.pending = files.pendingChanges
+            if server.isRunning, let changes = files.reloadable(server.pending), !changes.isEmpty {
+                (server.pending, server.canReload) = (changes, true)
+            }
             server.isCurrent = server.pending.isEmpty
             return server
         }

@@ -76,6 +76,7 @@ package final class EnsembleSession: AdminSession {
         case .remove(let id): await send(leaving: "\(id)", version: version)
         case .replaceAll(let members): await send(all: members.lines, version: version)
         case .awaitQuorum, .start, .startJoiner, .awaitSync, .confirm, .stop, .retire, .restart,
+            .reload,
             .handOver:
             nil
         }

@@ -162,6 +162,11 @@ final class HostedRuntime: ChangeRuntime {
                 ++ "meanwhile. Type: \(run: .status); then \(run: .apply) to continue")
     }
 
+    func reload(_ id: ServerID) throws -> StepOutcome {
+        try files(of: id)?.reload()
+        return .done
+    }
+
     func rollBack(_ id: ServerID) -> RollBack? {
         // A paused server has not failed: its settings and its binary are not the reason.
         guard let server = files(of: id), !server.isPaused else { return nil }

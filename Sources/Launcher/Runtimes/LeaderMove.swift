@@ -83,8 +83,15 @@ package final class LeaderMove {
         await thread.sleep(milliseconds: 120)
         do {
             if runtime.canHandOver, let count = try await ask(id) {
-                return LeaderMoveReport(
-                    leader: id.number, changeCount: count, probe: await probe.end())
+                var (felt, drops) = (await probe.end(), DropCount())
+                let before = view
+                if let after = try? await wait(
+                    id, seconds: 3, { $0.synced.isSuperset(of: before.synced) })
+                {
+                    for each in [before, after] { drops.observe(each) }
+                    felt.droppedConnections = drops.total
+                }
+                return LeaderMoveReport(leader: id.number, changeCount: count, probe: felt)
             }
         } catch {
             _ = await probe.end()

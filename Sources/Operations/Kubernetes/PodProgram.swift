@@ -80,7 +80,8 @@ package final class PodProgram {
                 context, PodLeader(context, client: client, credential: credential),
                 identity: variables[PodProgram.identityName]
                     ?? ProcessEnvironment[PodProgram.identityName])
-            return try await serve(plan, manager, isEnding)
+            let settings = PodSettings(context, arguments: arguments, variables: variables)
+            return try await serve(plan, manager, settings, isEnding)
         }
     }
 
@@ -95,7 +96,8 @@ package final class PodProgram {
     }
 
     private func serve(
-        _ plan: ContainerPlan, _ manager: PodManager, _ isEnding: () -> Bool
+        _ plan: ContainerPlan, _ manager: PodManager, _ settings: PodSettings?,
+        _ isEnding: () -> Bool
     ) async throws -> Int32 {
         guard case .serve(let path) = plan.action else { return 0 }
         let result = Mutex<Result<Int32, any Error>?>(nil)
@@ -106,6 +108,7 @@ package final class PodProgram {
         while true {
             if let code = result.withLock({ $0 }) { return try code.get() }
             await certificates?.pass()
+            settings?.pass()
             await context.thread.sleep(milliseconds: await manager.pass(isTerminating: isEnding()))
         }
     }

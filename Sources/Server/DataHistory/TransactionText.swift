@@ -70,7 +70,7 @@ extension Transaction {
     /// Returns the transaction as one line, with the client that it came from.
     package func line(from client: RecordedClients.Connection?, showsData: Bool = false) -> String {
         "\(header.zxid)  \(HistoryText.time(header.time))  \(header.origin(client))  "
-            + body.account(showsData: showsData)
+            + (header.cxid == .moved ? "reconnect" : body.account(showsData: showsData))
     }
 
     /// Returns the transaction as JSON on one line, with the client that it came from.

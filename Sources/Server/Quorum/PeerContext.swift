@@ -6,7 +6,7 @@ import AviaryRecords
 ///
 /// One machine at a time changes it and adds effects.
 struct PeerContext {
-    let settings: QuorumSettings
+    var settings: QuorumSettings
     /// Checks that a leader's proposal is a transaction that a restart can read back from the log.
     let isReadable: ProposalCheck
     var history: History

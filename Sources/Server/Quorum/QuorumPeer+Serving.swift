@@ -106,6 +106,20 @@ extension QuorumPeer {
         learner?.clients.places.ended(session)
     }
 
+    /// Changes `QuorumSettings.leaderTimeout`.
+    ///
+    /// The other servers rely on heartbeats that have begun, so these only become rare. Heartbeats that
+    /// were off begin with the next leader.
+    package mutating func change(leaderTimeout: Int64) {
+        guard leaderTimeout != context.settings.leaderTimeout else { return }
+        let knewSigns = context.knowsSigns
+        context.settings.leaderTimeout = leaderTimeout
+        if knewSigns, !context.knowsSigns { context.settings.leaderTimeout = context.syncTime - 1 }
+        // Without a watch, a learner cannot take back an announcement.
+        learner?.announce(isBusy: false, &context)
+        learner?.watch = nil
+    }
+
     // MARK: State
 
     /// The zxid of the last proposal in the log, committed or not.

@@ -79,8 +79,8 @@ struct MutantHunt {
         /// Whether only connections that outlive their leader can show the mutant.
         fileprivate var isOfMoves: Bool {
             [
-                .movedSessionKept, .moveAnsweredEarly, .keptThroughSnapshot, .keptUnderAnyLeader,
-                .survivorSentAgain, .lostSyncAnswered, .leaseEndsWithLeader,
+                .movedSessionKept, .moveAnsweredEarly, .keptThroughSnapshot,
+                .survivorSentAgain, .leaseEndsWithLeader,
             ].contains(self)
         }
 

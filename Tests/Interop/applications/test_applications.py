@@ -1,4 +1,4 @@
-"""Real applications with default settings go through a killed leader, a roll and 3 → 5 → 3 servers. `-s` prints what they noticed."""
+"""Real applications with default settings go through leader moves, a killed leader, a roll and scaling. `-s` prints what they noticed."""
 import contextlib
 import dataclasses
 import json
@@ -23,6 +23,9 @@ def steps(launcher):
     def do(*words):
         code, out, err = launcher(*words, seconds=PATIENCE)
         assert code == 0, f"{words}\n{out}\n{err}"
+    for _ in range(20):
+        do("leader", "move", launcher.leader() % 3 + 1)
+    yield "moves"
     leader = launcher.leader()
     do("kill", leader)
     launcher.leader()
@@ -57,6 +60,7 @@ def scenario(aviary, tmp_path, record_property):  # noqa: F811
             record_property(step, counts)
             print(f"{name}, {step}: {counts}")
         assert not application.faults
+        assert not any(dataclasses.astuple(record["moves"])), "the application has noticed a move of the leader"
         assert record["roll"].disconnects, "a roll ends every connection, so the test misreads the application's log"
         assert f"| {name} |" in (places.ROOT / "Documentation" / "COMPATIBILITY.md").read_text(), f"the manual lacks {name}"
         return record

@@ -462,11 +462,11 @@ def test_an_edited_spec_is_planned_and_applied(aviary, load):
     writing.go_on("client ports", aviary)
 
     before = aviary.servers()
-    aviary.do("apply", spec(aviary, moved, snapCount=5000))
+    aviary.do("apply", spec(aviary, moved, preAllocSize=5000))
     assert all(before[number]["pid"] != server["pid"] for number, server in aviary.servers().items()), "new settings restart all servers"
     writing.go_on("settings", aviary)
     aviary.do("wait", "--for", "ready")
-    assert "no changes" in aviary.do("plan", spec(aviary, moved, snapCount=5000))
+    assert "no changes" in aviary.do("plan", spec(aviary, moved, preAllocSize=5000))
     writing.end(aviary)
 
 
@@ -505,7 +505,7 @@ def test_up_with_an_edited_spec_does_not_change_running_servers(aviary):
     assert [number for number in before if before[number]["pid"] != after[number]["pid"]] == [1]
 
     said = json.loads(aviary.do("plan", "--json", spec(aviary, wanted, maxClientCnxns=90), code=2))
-    whys = [step["reasons"] for step in said["steps"] if step["step"] == "restart"]
+    whys = [step["reasons"] for step in said["steps"] if step["step"] == "reload"]
     assert whys == [[{"key": "maxClientCnxns", "old": "80", "new": "90"}]] * 3
     assert aviary.do("plan", edited, code=2).count(": maxClientCnxns 80 → 90 ") == 3
 

@@ -82,10 +82,30 @@ def test_number_and_setting_change_together(cluster: Namespace, install: Install
     cluster.wait_members(1)
     writer = cluster.writer()
     for step, count in enumerate((3, 5, 3, 1)):
-        install(count, maxClientCnxns=70 + step)
+        install(count, initLimit=70 + step)
         cluster.wait_members(count)
         say(f"to {count} servers with a new setting: {writer.pause()} s")
-        assert f"zoo.cfg: maxClientCnxns={70 + step}" in cluster.kubectl("logs", cluster.pod(0))
+        assert f"zoo.cfg: initLimit={70 + step}" in cluster.kubectl("logs", cluster.pod(0))
+    writer.check()
+
+
+def test_live_settings_restart_no_pod(cluster: Namespace) -> None:
+    def shows(*lines: str) -> bool:
+        answers = [cluster.kubectl("exec", "-i", cluster.pod(ordinal), "--", "nc", "localhost", 2181, text="conf") for ordinal in range(3)]
+        return all(line in answer.splitlines() for line in lines for answer in answers)
+    cluster.helm({"replicaCount": 3, "config": {"minSessionTimeout": 5000}})
+    cluster.wait_members(3)
+    writer, before = cluster.writer(), cluster.starts()
+    assert shows("maxClientCnxns=60", "minSessionTimeout=5000")
+    for wrong in ({"config": {"maxCnxns": "many"}}, {"maxSessionTimeout": 3000}):
+        with pytest.raises(AssertionError, match="maxCnxns|maxSessionTimeout"):
+            cluster.helm({"replicaCount": 3} | wrong)
+    cluster.helm({"replicaCount": 3, "maxClientCnxns": 77, "snapCount": 5000})
+    eventually(lambda: shows("maxClientCnxns=77", "minSessionTimeout=4000"), 60, "the new settings", 1)
+    assert cluster.is_ready(3) and cluster.starts() == before
+    cluster.kubectl("delete", "pod", cluster.pod(0))
+    cluster.wait_members(3)
+    assert shows("maxClientCnxns=77")
     writer.check()
 
 
@@ -100,7 +120,7 @@ def test_install_and_rolls(cluster: Namespace) -> None:
         if number % 3 == 0:
             cluster.kubectl("rollout", "restart", "statefulset", cluster.name)
         else:
-            cluster.helm({"replicaCount": 3, "image": {"tag": "new" if number // 3 % 2 == 0 else ""}, "snapCount": 90000 + (number + 1) // 3})
+            cluster.helm({"replicaCount": 3, "image": {"tag": "new" if number // 3 % 2 == 0 else ""}, "initLimit": 10 + (number + 1) // 3})
         cluster.wait_members(3)
         assert not set(before.values()) & set(cluster.starts().values())
         pauses.append(writer.pause())

@@ -107,7 +107,7 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
         cluster.wait_members(count, 500)
         cluster.kubectl("rollout", "status", backup, "--timeout=300s")
         require_program(cluster, binary, backup, *map(cluster.pod, range(count)))
-        assert ("snapCount=54321" in cluster.kubectl("logs", cluster.pod(0))) == (stage == "changed")
+        assert ("preAllocSize=54321" in cluster.kubectl("logs", cluster.pod(0))) == (stage == "changed")
         assert secrets() == first
         say(f"last Helm release, {stage}: {writer.pause()} s")
         cluster.aviary(0, "cli", "create", f"/{stage}", stage)
@@ -133,7 +133,7 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
     cluster.helm(values)
     reach("upgraded", 3, places.aviary_binary())
     restore("installed")
-    cluster.helm(values | {"replicaCount": 4, "config": {"snapCount": 54321}})
+    cluster.helm(values | {"replicaCount": 4, "config": {"preAllocSize": 54321}})
     reach("changed", 4, places.aviary_binary())
     cluster.run("helm", "-n", cluster.namespace, "rollback", "zk", 1)
     reach("back", 3, previous.BINARY)

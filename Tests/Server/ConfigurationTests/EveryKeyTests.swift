@@ -64,7 +64,8 @@ private let effective = [
     "metricsProvider.exportJvmInfo=false", "4lw.commands.whitelist=*", "audit.enable=true",
     "aviary.ioThreads=2", "aviary.keeperExtensions=false", "aviary.zone=a",
     "aviary.recordClients=false", "aviary.slowRequestMs=1", "aviary.advertiseAddresses=never",
-    "aviary.foundingId=true", "aviary.verifyPeers=false",
+    "aviary.foundingId=true", "aviary.verifyPeers=false", "aviary.keepConnections=false",
+    "aviary.leaderTimeoutMs=99",
     "aviary.otlpEndpoint=http://h:4318",
     "aviary.jmxExporter=7071:lowercase", "aviary.jmxExporter=[::1]:7071:/a.yml",
     "aviary.console=off", "aviary.console.hosts=zk.example.com", "aviary.console.changes=true",
@@ -98,6 +99,14 @@ func `a supported key has an effect`(_ lines: String) {
             ? String(line) : "zookeeper.\(line)"
     }
     #expect(parse(prefixed.joined(separator: "\n")).0 == configuration)
+}
+
+@Test(arguments: effective)
+func `a reload changes exactly the live keys`(_ lines: String) {
+    var running = parse("").0
+    running.adoptLiveKeys(of: parse(LiveKeys.text("", withThoseOf: lines)).0)
+    let isLive = LiveKeys.contains(String(lines.prefix { $0 != "=" }))
+    #expect(running == parse(isLive ? lines : "").0)
 }
 
 /// Keys that have no effect on purpose.

@@ -31,6 +31,49 @@
 {{- mergeOverwrite $all (include "aviary.flat" (list "" $v.config) | fromYaml) | toYaml }}
 {{- end }}
 
+{{/* The variable for a key of zoo.cfg. With Bitnami's names, `extraEnvVars` can replace it. */}}
+{{- define "aviary.variable" -}}
+{{- $named := dict "tickTime" "ZOO_TICK_TIME" "initLimit" "ZOO_INIT_LIMIT" "syncLimit" "ZOO_SYNC_LIMIT" "snapCount" "ZOO_SNAPCOUNT"
+  "maxClientCnxns" "ZOO_MAX_CLIENT_CNXNS" "maxSessionTimeout" "ZOO_MAX_SESSION_TIMEOUT" "preAllocSize" "ZOO_PRE_ALLOC_SIZE"
+  "autopurge.purgeInterval" "ZOO_AUTOPURGE_INTERVAL" "autopurge.snapRetainCount" "ZOO_AUTOPURGE_RETAIN_COUNT"
+  "4lw.commands.whitelist" "ZOO_4LW_COMMANDS_WHITELIST" }}
+{{- get $named . | default (print "ZOO_CFG_" (replace "." "_" .)) }}
+{{- end }}
+
+{{/* The variables that running pods take from a ConfigMap. No roll would stop at a bad value, so the chart refuses it. */}}
+{{- define "aviary.live" -}}
+{{- $v := .Values }}
+{{- if ternary (empty (or $v.image.tag $v.image.digest)) $v.liveSettings (not (kindIs "bool" $v.liveSettings)) }}
+{{- $least := dict "maxClientCnxns" -1 "maxCnxns" -1 "minSessionTimeout" -1 "maxSessionTimeout" -1 "snapSizeLimitInKb" -1
+  "autopurge.snapRetainCount" -1 "largeRequestThreshold" -1 "multiRead.maxOps" -1 "multiRead.maxResponseBytes" -1 "snapCount" 1
+  "globalOutstandingLimit" 1 "aviary.leaderTimeoutMs" 0 "requestThrottleLimit" 0 "throttledOpWaitTime" 0 "largeRequestMaxBytes" 0
+  "connectionMaxTokens" 0 "connectionTokenFillTime" 0 "connectionTokenFillCount" 0 }}
+{{- $forms := dict "autopurge.purgeInterval" `^(?i)(-1|\d{1,9}(ms|[smhd])?)$` "enforceQuota" "^(?i)(true|false)$" "audit.enable" ""
+  "4lw.commands.whitelist" "" "superUser" "" "X509AuthenticationProvider.superUser" "" }}
+{{- $config := include "aviary.config" . | fromYaml }}
+{{- $live := dict }}
+{{- range $key, $value := $config }}
+{{- if and $value (not (hasPrefix "0x" $value)) (or (hasKey $least $key) (hasKey $forms $key)) }}
+{{- $isGood := regexMatch (get $forms $key) $value }}
+{{- if hasKey $least $key }}
+{{- $isGood = and (regexMatch `^-?\d{1,10}$` $value) (ge (int64 $value) (get $least $key)) (le (int64 $value) 2147483647) }}
+{{- end }}
+{{- if not $isGood }}{{ fail (printf "\n\n- config: %s is no value for %s" $value $key) }}{{ end }}
+{{- $_ := set $live (include "aviary.variable" $key) $value }}
+{{- end }}
+{{- end }}
+{{- $shortest := int64 ($config.minSessionTimeout | default "-1") }}
+{{- if lt $shortest 0 }}{{ $shortest = mul 2 $config.tickTime }}{{ end }}
+{{- $longest := int64 ($config.maxSessionTimeout | default "-1") }}
+{{- if lt $longest 0 }}{{ $longest = mul 20 $config.tickTime }}{{ end }}
+{{- if lt $longest $shortest }}
+{{- fail (printf "\n\n- maxSessionTimeout must be at least %d: minSessionTimeout, or two ticks" $shortest) }}
+{{- end }}
+{{- range include "aviary.render" (list . $v.extraEnvVars) | fromYamlArray }}{{ $live = omit $live .name }}{{ end }}
+{{- set $live "AVIARY_POD_SETTINGS" (keys $live | sortAlpha | join " ") | toYaml }}
+{{- end }}
+{{- end }}
+
 {{/* The variables of a server. None of them depends on the number of replicas, so scaling restarts no pod. */}}
 {{- define "aviary.environment" -}}
 {{- $v := .Values }}
@@ -47,17 +90,10 @@
 {{- $_ := set $all "AVIARY_POD_TLS" ($v.tls.stage | default "required") }}
 {{- $_ := set $all "AVIARY_POD_TLS_NAMES" (join "," $v.tls.extraNames) }}
 {{- end }}
-{{- /* With Bitnami's names, `extraEnvVars` can replace these. */}}
-{{- $named := dict "tickTime" "ZOO_TICK_TIME" "initLimit" "ZOO_INIT_LIMIT" "syncLimit" "ZOO_SYNC_LIMIT" "snapCount" "ZOO_SNAPCOUNT"
-  "maxClientCnxns" "ZOO_MAX_CLIENT_CNXNS" "maxSessionTimeout" "ZOO_MAX_SESSION_TIMEOUT" "preAllocSize" "ZOO_PRE_ALLOC_SIZE"
-  "autopurge.purgeInterval" "ZOO_AUTOPURGE_INTERVAL" "autopurge.snapRetainCount" "ZOO_AUTOPURGE_RETAIN_COUNT"
-  "4lw.commands.whitelist" "ZOO_4LW_COMMANDS_WHITELIST" }}
 {{- $extra := list }}
 {{- range $key, $value := include "aviary.config" . | fromYaml }}
-{{- if hasKey $named $key }}
-{{- $_ := set $all (get $named $key) $value }}
-{{- else if regexMatch "^[A-Za-z0-9.]+$" $key }}
-{{- $_ := set $all (print "ZOO_CFG_" (replace "." "_" $key)) $value }}
+{{- if regexMatch "^[A-Za-z0-9.]+$" $key }}
+{{- $_ := set $all (include "aviary.variable" $key) $value }}
 {{- else }}
 {{- $extra = append $extra (printf "%s=%s" $key $value) }}
 {{- end }}
@@ -77,6 +113,7 @@
 {{- end }}{{ end }}
 {{- $own := include "aviary.render" (list . $v.extraEnvVars) | fromYamlArray }}
 {{- range $own }}{{ $all = omit $all .name }}{{ $secrets = omit $secrets .name }}{{ end }}
+{{- range $name, $_ := include "aviary.live" . | fromYaml }}{{ $all = omit $all $name }}{{ end }}
 {{- $variables := list }}
 {{- range $key, $value := $all }}
 {{- if $value }}{{ $variables = append $variables (dict "name" $key "value" (replace "$" "$$" $value)) }}{{ end }}

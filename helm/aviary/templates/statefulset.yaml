@@ -54,13 +54,16 @@ spec:
         - name: zookeeper
           {{- include "aviary.containerSettings" (list . $v.resources) | nindent 10 }}
           env: {{- include "aviary.environment" . | nindent 12 }}
-          {{- if or $v.extraEnvVarsCM $v.extraEnvVarsSecret }}
+          {{- if or $v.extraEnvVarsCM $v.extraEnvVarsSecret (include "aviary.live" .) }}
           envFrom:
             {{- with $v.extraEnvVarsCM }}
             - configMapRef: {name: {{ tpl . $ | quote }}}
             {{- end }}
             {{- with $v.extraEnvVarsSecret }}
             - secretRef: {name: {{ tpl . $ | quote }}}
+            {{- end }}
+            {{- if include "aviary.live" . }}
+            - configMapRef: {name: {{ include "aviary.fullname" . }}-settings}
             {{- end }}
           {{- end }}
           ports:

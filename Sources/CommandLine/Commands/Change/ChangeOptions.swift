@@ -184,6 +184,7 @@ struct ChangeOptions: ParsableArguments {
                     JSONValue.Field(
                         "longestGapMilliseconds", .integer(Int((probe.longestGap * 1000).rounded()))
                     ),
+                    JSONValue.Field("droppedConnections", JSONValue(probe.droppedConnections)),
                 ] + more), text)
     }
 }

@@ -116,6 +116,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
                 "failed": .integer(report.probe.failures),
                 "sessionsLost": .integer(report.probe.sessionsLost),
                 "longestGapMilliseconds": .integer(gap),
+                "droppedConnections": report.probe.droppedConnections.map { .integer($0) } ?? .null,
             ]), text)
     }
 }

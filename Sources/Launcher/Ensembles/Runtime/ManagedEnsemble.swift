@@ -316,6 +316,7 @@ package struct ManagedEnsemble {
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)
+        server.forgetReloadOffer()
         try? server.markLog()
         try server.host.start(server, server.server.binary ?? spec.image ?? binary, sockets)
     }

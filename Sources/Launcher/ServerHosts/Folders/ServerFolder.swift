@@ -76,8 +76,8 @@ package struct ServerFolder: Sendable {
     package var isStoppedOnPurpose: Bool { (try? fileSystem.exists(stoppedPath)) ?? false }
     /// The path of a file that exists until a joining server is a member.
     package var joiningPath: String { path + "/joining" }
-    /// The path of the file with the settings that the server was last started with.
-    package var stampPath: String { path + "/started" }
+    /// The path of the file with the settings that the server has got last.
+    package var stampPath: String { ReloadFiles(beside: configurationPath).stamp }
     /// The directory for snapshots, epochs and `myid`.
     package var dataDirectory: String { server.dataDir ?? path + "/data" }
 
@@ -162,7 +162,7 @@ package struct ServerFolder: Sendable {
         }.sorted()
     }
 
-    /// All settings that a running server can learn only by a restart.
+    /// All settings that a running server learns by a restart or a reload.
     package var stamp: String {
         configurationText(membersIn: "")
             + (spec.clientAddress(of: server).map { "listen=\($0)\n" } ?? "")
@@ -170,7 +170,7 @@ package struct ServerFolder: Sendable {
             + source(server.binary ?? spec.image)
     }
 
-    /// The changed settings that a running server can learn only by a restart.
+    /// The settings that the running server has not got yet.
     package var pendingChanges: [SettingChange] {
         let bytes = (try? AtomicFile.read(stampPath, in: fileSystem)) ?? nil
         if let bytes {

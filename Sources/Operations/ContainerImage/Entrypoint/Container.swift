@@ -58,6 +58,16 @@ package enum Container {
         try ContainerPlanner.plan(situation(arguments), subcommands: subcommands)
     }
 
+    /// Returns the zoo.cfg that a start would write with other variables; nil unsets one.
+    package static func configuration(
+        _ arguments: [String], changing more: [String: String?]
+    ) throws(ContainerProblems) -> String? {
+        var found = situation(arguments)
+        for (name, value) in more { found.variables[name] = value }
+        let plan = try ContainerPlanner.plan(found)
+        return plan.files.first { $0.path == plan.startedConfiguration }?.text
+    }
+
     /// Whether `prepare` gives up the rights of root when it starts a server.
     package static var dropsRights: Bool { isFirst() && ContainerRights.successor() != nil }
 

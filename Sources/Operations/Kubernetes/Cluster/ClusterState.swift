@@ -12,6 +12,8 @@ struct ClusterState: Equatable, Sendable {
     var record: ClusterRecord?
     /// The pods that have an address; nil until the API server has answered.
     var pods: [ServerID: PodEndpoint]?
+    /// The variables of `PodSettings`; nil until the API server has answered.
+    var settings: [String: String]?
     /// Why the API server has not answered the last request that failed.
     var problem: String?
 }

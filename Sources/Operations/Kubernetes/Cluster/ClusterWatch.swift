@@ -43,6 +43,17 @@ final class ClusterWatch: Sendable {
         }
     }
 
+    /// Begins to follow the ConfigMap of `PodSettings`, until the process ends.
+    func followSettings() {
+        repeating { [self] () async throws(LauncherError) in
+            try await api.watch(.configMaps, selector: ClusterWatch.named("\(pod.set)-settings")) {
+                guard !$1 else { return }
+                let pairs = ($0["data"]?.fields ?? []).map { ($0.name, $0.value.string ?? "") }
+                self.known.withLock { $0.settings = Dictionary(pairs) { _, last in last } }
+            }
+        }
+    }
+
     /// Begins to follow the addresses, until the process ends.
     func followAddresses() {
         let selector = "labelSelector=kubernetes.io%2Fservice-name%3D\(pod.service)"

@@ -4,7 +4,7 @@ import AviaryRecords
 struct ClientTable {
     private var all: [ConnectionID: Connection] = [:]
     private var bySession: [SessionID: Connection] = [:]
-    private var places: ConnectionPlaces
+    var places: ConnectionPlaces
 
     init(places: ConnectionPlaces) { self.places = places }
 

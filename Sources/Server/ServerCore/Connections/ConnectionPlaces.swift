@@ -20,8 +20,8 @@ struct ConnectionPlaces {
 
     /// The most clients of one address (`maxClientCnxns`) and in total (`maxCnxns`); 0 or less is
     /// no limit.
-    private let perAddressMax: Int
-    private let max: Int
+    var perAddressMax: Int
+    var max: Int
     private var clients: [[UInt8]: Int] = [:]
     private var visitors: [[UInt8]: Int] = [:]
     private var clientCount = 0

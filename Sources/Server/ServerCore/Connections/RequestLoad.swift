@@ -18,7 +18,7 @@ struct RequestLoad {
     /// Connections that are paused until other requests have been answered, the longest waiting
     /// first.
     private var waiting = Deque<ConnectionID>()
-    private let limits: LimitConfiguration
+    var limits: LimitConfiguration
 
     init(_ limits: LimitConfiguration, countMax: Int) {
         self.limits = limits
@@ -64,7 +64,7 @@ struct RequestLoad {
     var isThrottling: Bool { limits.requestsMax > 0 && count >= limits.requestsMax }
 
     /// How many more requests are allowed before clients must wait.
-    var room: Int64 { limits.requestsMax - Int64(count) }
+    var room: Int64 { limits.requestsMax > 0 ? limits.requestsMax - Int64(count) : .max }
 
     /// Whether a connection waits.
     @inline(__always)

@@ -11,7 +11,8 @@ package import Storage
 package final class MembershipFiles {
     private let places: Places
     private let server: ServerID
-    private let entries: [PropertiesFile.Entry]
+    /// The settings that zoo.cfg keeps when it is rewritten.
+    package var entries: [PropertiesFile.Entry]
     private let fileSystem: any FileSystem
     private let report: (LogLevel, String) -> Void
     private var current: Membership

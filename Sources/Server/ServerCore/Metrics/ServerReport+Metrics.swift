@@ -11,7 +11,7 @@ extension ServerReport {
             MetricSample("version", .text(settings.description.version)),
             MetricSample("server_state", .text(modeName)),
         ] + adminSamples + peerSamples + gaugeSamples + metrics.samples + quotaSamples
-            + tracingSamples + plainClientSamples
+            + tracingSamples + plainClientSamples + applicationSamples
             + settings.description.processFigures().map {
                 MetricSample($0.key, .decimal($0.value))
             } + leaderSamples

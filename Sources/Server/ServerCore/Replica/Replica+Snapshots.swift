@@ -28,6 +28,10 @@ struct SnapshotProgress {
             logSizeMax: settings.snapshotLogSizeMax, using: &random)
     }
 
+    mutating func adopt(_ settings: ReplicaSettings) {
+        schedule = SnapshotProgress(settings: settings, seed: random.next()).schedule
+    }
+
     /// Counts log entries.
     ///
     /// Returns true when a snapshot is due.

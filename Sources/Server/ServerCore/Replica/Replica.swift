@@ -18,9 +18,9 @@ import Tree
 /// proposal -> log -> commit -> tree -> reply. The server that assigned the zxid finds the request
 /// of a result by that zxid. A learner finds it by the session and the xid in the transaction.
 package final class Replica {
-    let settings: ReplicaSettings
+    var settings: ReplicaSettings
     let disk: any ReplicaDisk
-    let access: AccessControl
+    var access: AccessControl
     let seed: UInt64
     var now: Moment
     private(set) var effects: [ReplicaEffect] = []
@@ -51,6 +51,7 @@ package final class Replica {
     /// Leader only: the handshakes that wait for the commit of their move.
     var takers: [Zxid: SessionTaker] = [:]
     var hold = ConnectionHold()
+    var outlived = OutlivedLeaders()
     var clients: ClientTable
     var output: PendingOutput
     var turns: Turns

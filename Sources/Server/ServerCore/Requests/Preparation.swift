@@ -9,7 +9,7 @@ import Tree
 struct Preparation {
     /// The state of the tree after all proposed transactions.
     var pending = PendingChanges()
-    let access: AccessControl
+    var access: AccessControl
     /// Whether clients may create TTL znodes.
     let extendedTypesEnabled: Bool
     /// Whether the membership may change.

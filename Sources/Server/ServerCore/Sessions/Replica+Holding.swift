@@ -31,6 +31,7 @@ extension Replica {
 
     /// Holds the connections that can outlive the leader, and closes the others.
     func beginHold() {
+        outlived.before = applicationCount
         guard hold.epoch != nil else { return closeAllSessions() }
         closeClients { $0.state != .fresh && !canOutliveLeader($0) }
         hold.isActive = true
@@ -50,17 +51,20 @@ extension Replica {
 
     /// Closes the connections that have waited too long.
     ///
-    /// Another leader may count their timeouts already, so each client keeps half of its own.
+    /// Another leader may count their timeouts already, and each client needs time to find it.
     func checkHold() {
         let time = now.monotonicMilliseconds
         hold.nextCheck = stopwatch.roleSince + ConnectionHold.patience
         guard time < hold.nextCheck else { return giveUpHold("there is no new leader yet") }
         for connection in clients.sorted where connection.state == .established {
-            let end = hold.heardAt + Int64(connection.timeout / 2)
+            let timeout = Int64(connection.timeout)
+            let end = min(hold.heardAt + timeout / 2, stopwatch.roleSince + timeout / 4)
             if end > time {
                 hold.nextCheck = min(hold.nextCheck, end)
             } else {
-                logClosing(connection, "hold", "no leader has answered for half of its timeout")
+                logClosing(
+                    connection, "hold",
+                    "there is no leader, and its session timeout is too short to wait")
                 close(connection)
             }
         }
@@ -86,9 +90,7 @@ extension Replica {
     ///
     /// The same leader could still commit the open writes, and a leader in between may not have logged moves.
     private func requireSuccessor() {
-        guard peer?.epochOfLoggedMoves != hold.epoch?.next, !Mutant.keptUnderAnyLeader.isOn else {
-            return
-        }
+        guard peer?.epochOfLoggedMoves != hold.epoch?.next else { return }
         giveUpHold(
             peer?.epochOfLoggedMoves == nil
                 ? "the new leader does not keep connections" : "the leader is not of the next epoch"
@@ -111,6 +113,7 @@ extension Replica {
 
     /// Lets the held connections continue, because this server has its new role.
     func endHold() {
+        defer { outlived.count(applicationCount) }
         requireSuccessor()
         if !isServing { giveUpHold("a leader serves no clients") }
         let wasActive = hold.isActive
@@ -124,7 +127,6 @@ extension Replica {
         peer?.reportTouches()
         for connection in kept {
             for index in connection.outstanding.indices { sendAgain(index, of: connection) }
-            if Mutant.lostSyncAnswered.isOn { answerReady(connection) }
             if exchange(&connection.waitsForLeader, with: false), !connection.isThrottled {
                 resume(connection)
             }
@@ -161,7 +163,6 @@ extension Replica {
     }
 
     private func sendAgain(_ index: Int, of connection: Connection) {
-        if Mutant.lostSyncAnswered.isOn { connection.outstanding[index].completeSync() }
         guard let request = connection.outstanding[index].sent else { return }
         if request.type == .sync { awaited.expectSync(connection.id, isOurs: false) }
         let zxid = isPrimary ? order(request, from: nil) : nil

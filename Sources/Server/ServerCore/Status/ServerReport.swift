@@ -13,6 +13,7 @@ struct ServerReport {
     var now: Moment { server.now }
     var settings: ReplicaSettings { server.settings }
     var role: ReplicaRole { server.role }
+    var applicationSamples: [MetricSample] { server.applicationSamples }
     var isPrimary: Bool { server.isPrimary }
     var isReadOnly: Bool { server.isReadOnly }
     var membership: Membership { server.membership }

@@ -9,7 +9,7 @@ import ServerCore
 
 extension RunningServer {
     func settings() -> ReplicaSettings {
-        let configuration = files.configuration
+        let configuration = present.configuration
         let isAlone = configuration.isStandalone
         var settings = ReplicaSettings(
             server: files.server, quorum: isAlone ? nil : quorumSettings(),
@@ -50,7 +50,7 @@ extension RunningServer {
         settings.localSessionsEnabled = configuration.localSessionsEnabled
         settings.localSessionsUpgradingEnabled = configuration.localSessionsUpgradingEnabled
         settings.readOnlyModeEnabled = configuration.readOnlyModeEnabled
-        settings.access = AccessSettings(configuration.access, users: files.logins)
+        settings.access = AccessSettings(configuration.access, users: present.logins)
         settings.access.reservesAdministration = configuration.reservesAdministration
         settings.access.acceptsKerberos = files.kerberos.clients != nil
         if clientTLS != nil { settings.access.providers.insert(.x509) }
@@ -65,7 +65,7 @@ extension RunningServer {
     }
 
     private func quorumSettings() -> QuorumSettings {
-        let configuration = files.configuration
+        let configuration = present.configuration
         var settings = QuorumSettings(
             myID: files.server, tickTime: Int64(configuration.tickTime),
             initLimit: Int64(configuration.initLimit), syncLimit: Int64(configuration.syncLimit),
@@ -113,7 +113,7 @@ extension RunningServer {
     private func properties() -> [(key: String, value: String)] {
         let facts = ["user.name", "user.home", "user.dir", "os.name", "os.arch", "os.version"]
         let process = ServerProcess.environment().filter { facts.contains($0.key) }
-        let keys = files.configuration.entries.filter { KnownKeys.isPassedOn($0.key) }.map {
+        let keys = present.configuration.entries.filter { KnownKeys.isPassedOn($0.key) }.map {
             let isFull = $0.key.hasPrefix("zookeeper.")
             let value = RunningServer.isSecret($0.key) ? "***" : $0.value
             return (key: isFull ? $0.key : "zookeeper.\($0.key)", value: value)

@@ -1,4 +1,5 @@
 import Certificates
+import Dispatch
 import NIOCore
 import NIOPosix
 import ServerCore
@@ -7,7 +8,11 @@ import SystemCalls
 
 /// Creates all parts of a server, runs it and stops it.
 final class RunningServer {
+    /// The files as they were at the start.
     let files: ServerFiles
+    /// The same with the live keys and users of the last reload; confined to the replica's event loop.
+    lazy var present = files
+    private var purging: RepeatedTask?
     let directories: DataDirectories
     let fileSystem: any FileSystem
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -73,11 +78,13 @@ final class RunningServer {
         let host = loop.makePromise(of: NIOLoopBound<ReplicaHost>.self)
         loop.execute { this.value.start(on: loop, ended, host) }
         let signals = control == nil ? StopSignals { ended.succeed(0) } : nil
+        let reloads = guest == nil ? reloadAtSignal(host.futureResult) : []
         control?.begin(host.futureResult) { ended.succeed(0) }
         audit("serverStart", "success")
         let code = (try? ended.futureResult.wait()) ?? 1
         audit("serverStop", "invoked")
         signals?.stop()
+        for source in reloads { source.cancel() }
         control?.end()
         serverLog.write(.info, "stopping")
         stop(host.futureResult, loop)
@@ -155,9 +162,14 @@ final class RunningServer {
         }
         schedulePurge(disk, loop)
         watchMemory(loop)
-        if guest == nil { watchDisks(host) }
-        if guest == nil { watchCertificates(host) }
+        if guest == nil { watchFiles(host) }
         administer(host)
+    }
+
+    private func watchFiles(_ host: ReplicaHost) {
+        watchDisks(host)
+        watchCertificates(host)
+        offerReloads(host)
     }
 
     private func makeDisk(_ loop: any EventLoop, _ reference: HostReference) -> ServerDisk {
@@ -244,13 +256,15 @@ final class RunningServer {
         }
     }
 
-    private func schedulePurge(_ disk: ServerDisk, _ loop: any EventLoop) {
-        let interval = files.configuration.purgeInterval
+    func schedulePurge(_ disk: ServerDisk, _ loop: any EventLoop) {
+        purging.take()?.cancel()
+        let interval = present.configuration.purgeInterval
         guard interval > 0 else { return }
         let bound = NIOLoopBound(disk, eventLoop: loop)
-        let kept = files.configuration.purgeRetainCount
+        let kept = present.configuration.purgeRetainCount
         let serverLog = serverLog
-        loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(interval)) { _ in
+        purging = loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(interval)) {
+            _ in
             bound.value.purge(keeping: kept) { result in
                 switch result {
                 case .success(let count):

@@ -67,6 +67,11 @@ package final class ServerControl: Sendable {
         ask { $0.links?.addresses.use(nil, for: name) }
     }
 
+    /// Gives the server the live keys of a zoo.cfg; `done` gets the reason if it refuses them.
+    package func reload(_ text: String, done: @escaping @Sendable (String?) -> Void) {
+        ask { done($0.reload(text)) }
+    }
+
     /// Performs a question on the server's event loop.
     func ask(_ question: @escaping @Sendable (ReplicaHost) -> Void) {
         // The event loop cannot end while the lock is held.

@@ -6,7 +6,10 @@ import Storage
 // The users that can log in with SASL, from the JAAS file in zoo.cfg.
 
 extension ServerFiles {
-    mutating func readLogins(in fileSystem: any FileSystem) -> [ConfigurationProblem] {
+    /// Reads the users of clients; `copy` stands for the content of the file.
+    mutating func readLogins(in fileSystem: any FileSystem, copy: String? = nil)
+        -> [ConfigurationProblem]
+    {
         let access = configuration.access
         let section = access.loginSectionName
         func problem(
@@ -21,9 +24,16 @@ extension ServerFiles {
             return []
         }
         do throws(ConfigurationProblem) {
-            guard let text = try ServerFiles.content(of: AbsolutePath.of(file), in: fileSystem)
-            else { return problem("java.security.auth.login.config: there is no file \(file)") }
+            var text = copy
+            if text == nil {
+                text = try ServerFiles.content(of: AbsolutePath.of(file), in: fileSystem)
+            }
+            guard let text else {
+                return problem("java.security.auth.login.config: there is no file \(file)")
+            }
+            loginChecksum = ReloadFiles.checksum(of: text)
             let listed = try LoginFile(text, file: file, properties: properties)
+            fixedLogins = fixedOptions(in: listed)
             usedProperties = listed.usedProperties
             logins = try listed.users(of: section, file: file)
             if let keys = try listed.kerberos(
@@ -38,6 +48,15 @@ extension ServerFiles {
         // A file without this section is allowed: it may be only for logins between servers.
         guard logins == nil, access.loginSection != nil else { return [] }
         return problem("there is no section \(section) in \(file): no client can log in", .warning)
+    }
+
+    private func fixedOptions(in file: LoginFile) -> [[String]?] {
+        func options(_ section: String) -> [String]? {
+            file.sections[section]?.flatMap(\.options).map { "\($0.key)=\($0.value)" }
+        }
+        let peers = configuration.quorumLogin
+        return [options(configuration.access.loginSectionName)?.filter { !$0.hasPrefix("user_") }]
+            + (peers.isEnabled ? [peers.serverSection, peers.learnerSection].map(options) : [])
     }
 
     private func defaultKeytab(in fileSystem: any FileSystem) -> String? {

@@ -31,6 +31,12 @@ struct ServerFiles {
     /// The properties that the login file uses.
     var usedProperties: Set<String> = []
     var warnings: [ConfigurationProblem] = []
+    /// The options with which zoo.cfg was read.
+    var options = ServerEnvironment()
+    /// The checksum of the JAAS file; empty if there is none.
+    var loginChecksum = ""
+    /// The options of its sections in use, without the users of clients: no reload changes them.
+    var fixedLogins: [[String]?] = []
 
     /// The port for connections without TLS; nil if there is none.
     ///
@@ -71,6 +77,7 @@ struct ServerFiles {
             path: absolute, text: content, configuration: parsed.configuration,
             membership: parsed.configuration.membership)
         files.properties = environment.properties(parsed.configuration)
+        files.options = options
         problems += parsed.problems
         problems += files.readExporterRules(in: fileSystem)
         problems += files.findFormerFolders(in: fileSystem)

@@ -174,6 +174,9 @@ final class ReplicaHost {
 
     // MARK: Effects
 
+    /// Takes the live keys of a zoo.cfg; returns why it has not.
+    var reload: (String) -> String? = { _ in "this server cannot reload" }
+
     /// Passes an event with the current time to the replica, then performs everything that follows.
     func tell(_ event: (Replica, Moment) -> Void) {
         disk?.loneWrites.noteEvent()

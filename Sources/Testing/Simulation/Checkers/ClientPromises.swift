@@ -33,6 +33,8 @@ final class ClientPromises {
         var path: Path
         /// The number of the connection that sent the request.
         var connection: Int
+        /// The epoch in which the session got its next connection.
+        var lastEpoch: Epoch?
     }
 
     /// Names with a number that the server has assigned.
@@ -75,6 +77,14 @@ final class ClientPromises {
     func sent(_ path: Path, over connection: Int, in session: Int, of client: Int) {
         orders[Session(client: client, number: session), default: []].append(
             Creation(path: path, connection: connection))
+    }
+
+    /// Records a new connection of a session: no later leader may perform the requests of former ones.
+    func reconnected(_ session: Int, of client: Int, in epoch: Epoch) {
+        let key = Session(client: client, number: session)
+        for index in (orders[key] ?? []).indices where orders[key]?[index].lastEpoch == nil {
+            orders[key]?[index].lastEpoch = epoch
+        }
     }
 
     /// Records that the server rejected the creation of a znode.
@@ -143,6 +153,11 @@ final class ClientPromises {
             }
             if let missing, missing.connection == creation.connection {
                 fail("\(creation.path) exists without \(missing.path), which was requested first")
+            }
+            if let epoch = creation.lastEpoch, zxid.epoch > epoch {
+                fail(
+                    "\(creation.path) is from \(zxid), but its connection was left in epoch \(epoch)"
+                )
             }
             if let last, zxid <= last.zxid {
                 fail(

@@ -38,8 +38,8 @@ extension EnsembleSimulation {
         }
     }
 
-    private func dial(_ number: Int) {
-        let target = clients[number].home ?? random.below(servers.count)
+    func dial(_ number: Int, at wanted: Int? = nil) {
+        let target = wanted ?? clients[number].home ?? random.below(servers.count)
         clients[number].target = target
         clients[number].state = .dialing
         clients[number].dialCount += 1
@@ -60,6 +60,7 @@ extension EnsembleSimulation {
 
     private func request(_ number: Int) {
         guard clients[number].pending.count < 8, mayAsk else { return }
+        if movesLeader, !isCalm, random.chance(1, in: 80) { return abandonWrite(number) }
         if movesLeader, random.chance(1, in: 30) {
             return send(number, .handOver(to: random.number(1...membership.voters.count)))
         }
@@ -172,6 +173,8 @@ extension EnsembleSimulation {
             fail("client \(number) gets another session")
         } else {
             count("session moved")
+            promises.reconnected(
+                clients[number].sessionCount, of: number, in: newestEpoch)
         }
         clients[number].session = response.session
         clients[number].password = response.password

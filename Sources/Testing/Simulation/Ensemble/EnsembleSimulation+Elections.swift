@@ -1,3 +1,4 @@
+import AviaryRecords
 import Quorum
 import ServerCore
 
@@ -23,6 +24,9 @@ extension EnsembleSimulation {
     func logged(_ level: LogLevel, _ text: String, _ host: Int) {
         trace { "\(servers[host].id) \(text)" }
         judge(text, host)
+        if case .leading(let epoch) = servers[host].replica?.currentRole {
+            newestEpoch = max(newestEpoch, epoch)
+        }
         if text.hasPrefix("Client connections") { count(String(text.prefix { $0 != ":" })) }
         if level >= .error { count("error logged") }
     }

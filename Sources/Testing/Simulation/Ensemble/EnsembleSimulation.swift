@@ -19,6 +19,7 @@ package final class EnsembleSimulation {
         case guest(Int)
         case holders
         case stranded(host: Int, StrandedStep)
+        case depose(host: Int, isCutOff: Bool)
         case chaos
     }
 
@@ -77,6 +78,8 @@ package final class EnsembleSimulation {
     /// The maximum number of additional bytes in a client's write.
     let paddingMax: Int
     var operationTotal = 0
+    /// The latest epoch in which a server has led.
+    var newestEpoch = Epoch.zero
     /// The operator that changes the members step by step; nil in most runs.
     let admin: (any SimulatedOperator)?
     /// The clients that use recipes; nil in most runs.
@@ -261,7 +264,7 @@ package final class EnsembleSimulation {
             case .closed(_, let host), .deadline(let host, _), .synced(let host, _, _),
                 .logRead(let host, _, _):
                 host
-            case .start, .client, .guest, .holders, .stranded, .chaos: nil
+            case .start, .client, .guest, .holders, .stranded, .depose, .chaos: nil
             }
         return host.flatMap { $0 < servers.count ? servers[$0] : nil }
     }
@@ -290,6 +293,7 @@ package final class EnsembleSimulation {
             holders?.act()
             if !isCalm { queue.schedule(.holders, at: now + 4000) }
         case .stranded(let host, let step): goOn(step, host)
+        case .depose(let host, let isCutOff): depose(host, isCutOff: isCutOff)
         case .chaos: doHarm()
         }
         for (transit, time) in network.takeDepartures() {

@@ -157,7 +157,7 @@ package final class PlannedChange: SimulatedOperator {
         case .startJoiner(let id): .startJoiner(id)
         case .stop(let id): .stop(id)
         case .retire(let id): .retire(id)
-        case .restart(let id): .restart(id)
+        case .restart(let id), .reload(let id): .restart(id)
         case .add(let member), .change(let member): .reconfigure(joining: member, leaving: nil)
         case .remove(let id): .reconfigure(joining: nil, leaving: id)
         case .handOver(_, let successor): .handOver(to: successor)

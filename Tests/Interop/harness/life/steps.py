@@ -31,7 +31,8 @@ def free_hosts(world: World) -> list[str]:
 
 
 def edit_setting(world: World) -> None:
-    world.spec["config"]["tickTime"] += 10
+    """The first key needs restarts, and the second one none."""
+    world.spec["config"][world.random.choice(["tickTime", "maxClientCnxns"])] += 10
 
 
 def edit_size(world: World) -> None:
@@ -69,6 +70,10 @@ def move(world: World) -> bool | None:
 
 def roll(world: World) -> None:
     world.do("roll")
+
+
+def move_leader(world: World) -> None:
+    world.do("leader", "move", any_server(world)["id"])
 
 
 def upgrade(world: World) -> bool | None:
@@ -210,7 +215,7 @@ def two_machines(world: World) -> bool | None:
 
 
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
-         use_old_copy, two_machines)
+         use_old_copy, two_machines, move_leader)
 
 
 def live(world: World, count: int) -> None:

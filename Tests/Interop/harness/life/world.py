@@ -51,7 +51,7 @@ class World:
     def __init__(self, seed: int, runtime: str, folder: pathlib.Path, hosts: Hosts | None, image: str | None) -> None:
         self.random, self.runtime, self.folder, self.hosts = random.Random(f"{runtime} {seed}"), runtime, folder, hosts
         self.file, self.key, self.backup = folder / "orders.yaml", folder / "saved-key", folder / "backup"
-        self.spec = {"ensemble": "orders", "runtime": runtime, "config": {"tickTime": 1000}, "servers": 3}
+        self.spec = {"ensemble": "orders", "runtime": runtime, "config": {"tickTime": 1000, "maxClientCnxns": 60}, "servers": 3}
         features = {"tls": "auto", "backup": {"folder": str(self.backup)}, "supervise": True}
         self.spec |= {key: value for key, value in features.items() if self.random.random() < 0.5}
         if hosts:
@@ -173,6 +173,6 @@ class World:
             settings = self.ask(row["client"], "conf")
             members = dict(re.findall(r"^server\.(\d+)=([^:]+):.*participant", settings, re.MULTILINE))
             assert sorted(map(int, members)) == [row["id"] for row in rows], settings
-            assert f"tickTime={self.spec['config']['tickTime']}\n" in settings
+            assert all(f"{key}={value}\n" in settings for key, value in self.spec["config"].items())
             assert not self.hosts or sorted(members.values()) == sorted(each["host"] for each in wanted), settings
         return rows

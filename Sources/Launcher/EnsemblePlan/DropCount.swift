@@ -1,0 +1,31 @@
+import AviaryRecords
+
+/// Adds up the connections of applications that a change drops.
+package struct DropCount: Sendable {
+    /// The sum; nil if a server does not count, such as one of Apache ZooKeeper.
+    package private(set) var total: Int? = 0
+    private var counters: [ServerID: Int] = [:]
+
+    /// Begins to count with the next view.
+    package init() {}
+
+    /// Adds what the servers have dropped at changes of leader since the last view.
+    package mutating func observe(_ view: EnsembleView) {
+        for server in view.servers where server.mode != nil {
+            guard let counter = server.droppedConnections else {
+                // A server that has just lost its leader shows no figures.
+                if counters[server.id] == nil { total = nil }
+                continue
+            }
+            total? &+= max(0, counter &- (counters[server.id] ?? counter))
+            counters[server.id] = counter
+        }
+    }
+
+    /// Adds the connections of a server whose process a step has ended.
+    package mutating func performed(_ step: ChangeStep, _ view: EnsembleView) {
+        guard let id = step.endedServer else { return }
+        total? &+= view.server(id)?.connections ?? 0
+        counters[id] = 0
+    }
+}

@@ -1,0 +1,12 @@
+import Simulation
+import Testing
+
+// Connections that outlive their leader, while sessions move between servers.
+
+@Test func `kept connections keep every promise`() {
+    let reports = (1...6).map { SimulationRun(.moves, seed: $0).report() }
+    #expect(reports.compactMap(\.failure) == [])
+    for event in ["Client connections kept", "session moved", "hand-over 0", "lock taken"] {
+        #expect(reports.contains { $0.counts[event] != nil }, "\(event)")
+    }
+}
