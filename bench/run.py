@@ -24,6 +24,7 @@ import statistics
 import subprocess
 import sys
 
+import changes
 import crowds
 import figures
 import keeper
@@ -45,8 +46,8 @@ SHOWN = ("get, 16 requests at a time: requests a second", "get, one at a time: r
          "the leader's process is killed: next write", "the leader is frozen: next write", "memory of a znode with 100 bytes")
 # The spread of a figure that is measured only once, such as memory.
 LONE_SPREAD = 0.05
-ROWS = {**figures.ALL, **crowds.ALL, **large.ALL, **keeper.ALL}
-GROUPS = {"crowds": [*crowds.ALL, "million"], "clickhouse": [*keeper.ALL],
+ROWS = {**figures.ALL, **crowds.ALL, **large.ALL, **keeper.ALL, **changes.ALL}
+GROUPS = {"crowds": [*crowds.ALL, "million"], "clickhouse": [*keeper.ALL], "changes": [*changes.ALL],
           **{group: [name for name in crowds.ALL if name.startswith(f"{group}-")] for group in ("storm", "beside", "bystander", "alone", "thread")}}
 NAME_WIDTH = 90
 
@@ -66,8 +67,8 @@ def ratio(figure: Figure, reference: str) -> str:
 
 def show(figure: Figure, kinds: list[str], reference: str) -> None:
     more = [f"{COLUMNS[peer]} {text(figure.summary(peer), figure.unit)}" for peer in ("etcd", "floor") if peer in figure.values]
-    if changes := [1 / cost if figure.more_is_better else cost for cost in figure.costs("before")]:
-        more.insert(0, f"{statistics.median(changes):.2f} of before ({min(changes):.2f} to {max(changes):.2f})")
+    if parts := [1 / cost if figure.more_is_better else cost for cost in figure.costs("before")]:
+        more.insert(0, f"{statistics.median(parts):.2f} of before ({min(parts):.2f} to {max(parts):.2f})")
     values = " ".join(f"{text(figure.summary(kind)):>9}" for kind in kinds)
     print(f"{figure.name:{NAME_WIDTH}} {values} {figure.unit:3} {ratio(figure, reference):>7}  {', '.join(more)}".rstrip(), flush=True)
 
@@ -149,11 +150,12 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=3)
     parser.add_argument("--warm", type=int, default=60, help="the most rounds of each load that warm Apache ZooKeeper")
     parser.add_argument("--kills", type=int, default=10)
+    parser.add_argument("--moves", type=int, default=100)
     parser.add_argument("--znodes", type=int, default=1000000)
     parser.add_argument("--check", action="store_true")
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
-    names = options.figures or [*figures.ALL, *([] if options.write or options.check else ["crowds", "clickhouse"])]
+    names = options.figures or [*figures.ALL, *([] if options.write or options.check else ["crowds", "clickhouse", "changes"])]
     wanted = [row for name in names for row in GROUPS.get(name, [name])]
     if unknown := [name for name in wanted if name not in ROWS]:
         parser.error(f"no figure {unknown[0]}; there are: {' '.join([*ROWS, *GROUPS])}")

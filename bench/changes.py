@@ -1,0 +1,72 @@
+"""What 30 busy clients on three servers notice of changes and failures: the figures `changes` of run.py."""
+# The harness is found through sys.path, and has no types.
+# mypy: disable-error-code="import-not-found"
+from __future__ import annotations
+
+import argparse
+import json
+import ssl
+import statistics
+import time
+from collections.abc import Callable
+
+from figures import Figure, Figures
+from peers import BusyClients, Launcher, Peers, closed
+
+
+def dropped(name: str) -> Figure:
+    return Figure(name, "", summarize=statistics.mean)
+
+
+def failures(peers: Peers, options: argparse.Namespace) -> Figures:
+    for fault in ("is killed", "stalls for 1 s"):
+        others = dropped(f"the leader {fault}: dropped of the other servers' 20 connections")
+        own = dropped(f"the leader {fault}: dropped of its own 10")
+        for kind in peers.kinds * options.kills:
+            # Servers that have seen a stall wait longer for the next one, so each run has new ones.
+            ensemble = peers.ensemble(kind).start().wait_ready()
+            with BusyClients(server.address for server in ensemble) as busy:
+                leader = ensemble.leader()
+                begin, end = (leader.kill, leader.start) if fault == "is killed" else (leader.pause, leader.resume)
+                begin()
+                time.sleep(1)
+                end()
+                lost = busy.take_dropped()
+            others.add(kind, len(lost) - lost.count(leader.address))
+            own.add(kind, lost.count(leader.address))
+            peers.clear()
+        yield from (others, own)
+
+
+def planned(peers: Peers, options: argparse.Namespace) -> Figures:
+    """Apache ZooKeeper has no such commands."""
+    for is_secure, threads in ((False, 0), (False, 2), (True, 0), (True, 2)):
+        aviary, name = Launcher(peers.place("aviary")), f"{'TLS' if is_secure else 'plain'}, {threads} I/O threads"
+        aviary.folder.mkdir()
+        file, config = aviary.folder / "orders.yaml", {"aviary.ioThreads": threads, **peers.config}
+        spec = {"servers": 3, "config": config, **({"tls": "auto"} if is_secure else {})}
+        file.write_text(json.dumps(spec))
+        try:
+            aviary.do("up", file, "--detach")
+            context = None
+            if is_secure:
+                files = closed.application(aviary.do, aviary.folder / "shop")
+                context = ssl.create_default_context(cafile=files["ca"])
+                context.load_cert_chain(files["certfile"])
+            with BusyClients(aviary.addresses().split(","), tls=context) as busy:
+                for _ in range(options.moves):
+                    aviary.do("leader", "move", aviary.leader() % 3 + 1)
+                yield Figure(f"{name}: connections dropped by {options.moves} moves of the leader", "", {"aviary": [len(busy.take_dropped())]})
+                config |= {"maxClientCnxns": 90, "snapCount": 90000}
+                file.write_text(json.dumps(spec))
+                began = time.monotonic()
+                aviary.do("apply", file)
+                yield Figure(f"{name}: apply of another maxClientCnxns and snapCount", "s", {"aviary": [time.monotonic() - began]})
+                yield Figure(f"{name}: connections dropped by that", "", {"aviary": [len(busy.take_dropped())]})
+                aviary.do("roll")
+                yield Figure(f"{name}: connections dropped by a roll", "", {"aviary": [len(busy.take_dropped())]})
+        finally:
+            aviary("down", "--purge")
+
+
+ALL: dict[str, Callable[[Peers, argparse.Namespace], Figures]] = {"changes-planned": planned, "changes-failures": failures}
