@@ -84,8 +84,8 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
     report.longestGap = 0.146
     #expect(
         report.summary
-            == "Test client during the change: 1 write succeeded, 1 lost its connection (normal "
-            + "clients retry), 1 session expired. Longest pause: 146 ms.")
+            == "Test client during the change: 1 write succeeded, 1 lost its connection, "
+            + "1 session expired. Longest pause: 146 ms.")
     #expect(2.counted("step") == "2 steps" && 1.counted("step") == "1 step")
 }
 
