@@ -12,8 +12,8 @@ extension EnsembleSimulation {
         send(number, .create(Path("/c\(number)-\(clients[number].operationCount)")))
         clients[number].disconnect()
         dial(number, at: random.chance(1, in: 2) ? leader : nil)
-        let longest: Int64 = random.chance(1, in: 2) ? 5000 : 100_000
-        queue.schedule(.depose(host: leader, isCutOff: false), at: now + random.number(0...longest))
+        if clients[number].target == leader { lastHandshake = clients[number].end }
+        queue.schedule(.depose(host: leader, isCutOff: false), at: now + random.number(0...100_000))
     }
 
     /// Cuts a leader off from the other servers, and lets it crash a moment later.

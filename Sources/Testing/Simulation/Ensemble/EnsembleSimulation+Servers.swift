@@ -41,7 +41,7 @@ extension EnsembleSimulation {
             server.life += 1
             server.disk = disk
             server.replica = replica
-            server.download = nil
+            (server.download, server.effects) = (nil, [])
             trace { "\(server.id) starts" }
             network.listen(host: host, port: EnsembleSimulation.electionPort, true)
             network.listen(host: host, port: EnsembleSimulation.clientPort, true)
@@ -185,9 +185,11 @@ extension EnsembleSimulation {
             replica.drainOutput { id, bytes in
                 if let end = server.clientEnds[id] {
                     network.send(end, Array(copying: bytes), now: now)
+                    if end.opposite == lastHandshake, !isCalm { server.doom = 0 }
                 }
             }
-            for effect in replica.takeEffects() {
+            server.effects += replica.takeEffects()
+            while let effect = server.effects.popFirst() {
                 if let doom = server.doom {
                     if doom == 0 { return crash(host) }
                     server.doom = doom - 1

@@ -59,6 +59,8 @@ package final class EnsembleSimulation {
     let limits: RunLimits
     var schedule: FaultSchedule
     var lastWord: CrashAfterPacket?
+    /// A client's end of a connection whose server crashes as soon as it has answered.
+    var lastHandshake: SimulatedNetwork.End?
     /// A server that restarts; the members change before it serves clients.
     var latecomer: Int?
     let packetChecker: PacketChecker

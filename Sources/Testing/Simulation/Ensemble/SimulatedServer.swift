@@ -15,6 +15,8 @@ final class SimulatedServer {
     var forgetsMembers = false
     /// nil while the server is down.
     var replica: Replica?
+    /// The effects that wait; one of them can cause further ones, which must not pass the rest.
+    var effects = ArraySlice<ReplicaEffect>()
     /// The snapshot that the replica makes for an administrator.
     var download: SnapshotDownload?
     /// The number of starts.
