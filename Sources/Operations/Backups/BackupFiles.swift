@@ -77,6 +77,7 @@ package struct BackupFiles: Sendable {
     package func write(_ ensemble: ObservedEnsemble) throws -> Bool {
         try check(ensemble)
         try leaveOriginal()
+        try leaveTakenID(in: ensemble)
         var random = SeededGenerator(seed: .random(in: .min ... .max))
         let idFile = observer + "/id"
         let known = LauncherFile.firstLine(idFile).flatMap { Int64($0) }
@@ -97,6 +98,18 @@ package struct BackupFiles: Sendable {
             hasChanged = true
         }
         return hasChanged
+    }
+
+    /// Forgets the observer's id if a new member has the same lowest byte: it could not start with both.
+    private func leaveTakenID(in ensemble: ObservedEnsemble) throws(StorageError) {
+        let idFile = observer + "/id"
+        guard let id = LauncherFile.firstLine(idFile).flatMap({ Int64($0) }),
+            ensemble.members.members.contains(where: { $0.id.lowestByte == ServerID(id).lowestByte }
+            )
+        else { return }
+        // The id goes last, so the next call completes an interrupted one.
+        let files = try [part].map(DataIdentity.path) + [idFile]
+        for file in files where try fileSystem.exists(file) { try fileSystem.remove(file) }
     }
 
     /// Lets a copied backup have an observer of its own.

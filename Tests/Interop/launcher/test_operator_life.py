@@ -3,7 +3,7 @@ import os
 
 import pytest
 
-from harness.life.steps import live
+from harness.life.steps import complete_backup, live, restore
 from harness.life.world import World
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(1200), pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a full disk")]
@@ -30,3 +30,19 @@ def test_hosts(seed, machines, launcher, tmp_path):
 @pytest.mark.machine
 def test_containers(seed, module_engine, tmp_path):
     live(World(seed, "docker", tmp_path, None, module_engine.image), 15)
+
+
+def test_the_backup_goes_on_when_a_new_server_has_the_lowest_byte_of_its_id(tmp_path):
+    world = World(0, "process", tmp_path, None, None)
+    world.spec |= {"backup": {"folder": str(world.backup)}}
+    (world.backup / "observer").mkdir(parents=True)
+    (world.backup / "observer/id").write_text("1056824313017083396\n")
+    try:
+        world.begin()
+        complete_backup(world)
+        for words in (["replace", 1], ["leader", "move", 4]):
+            world.do(*words)
+        restore(world)
+        world.check()
+    finally:
+        world.end()

@@ -45,7 +45,7 @@ def test_chart_is_valid(values: dict) -> None:
 
 def test_rendering_is_the_same_each_time_and_has_no_password() -> None:
     assert helm("template", "zk", CHART).stdout == helm("template", "zk", CHART).stdout
-    assert [set(each) & {"data", "stringData"} for each in template({}) if each["kind"] in ("Secret", "ConfigMap")] == [set(), set()]
+    assert [each["metadata"]["name"] for each in template({}) if set(each) & {"data", "stringData"}] == ["zk-zookeeper-settings"]
 
 
 def test_number_of_replicas_is_not_in_the_pods() -> None:

@@ -100,8 +100,9 @@ def complete_backup(world: World) -> None:
     stopped = time.time()
 
     def has_all() -> bool:
-        now = time.time()
-        return now - world.aviary.status()["backup"]["behindMs"] / 1000 > stopped + 2
+        now, backup = time.time(), world.aviary.status()["backup"]
+        assert now - backup["behindMs"] / 1000 > stopped + 2, backup
+        return True
     eventually(has_all, 90, "a complete backup", every=0.5)
 
 
