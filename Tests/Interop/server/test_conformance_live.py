@@ -55,7 +55,8 @@ def test_three_servers_answer_random_requests_like_apache(tmp_path, started, und
     """
     local = {"localSessionsEnabled": "true", "localSessionsUpgradingEnabled": "true"} if sessions == "local" else {}
     # The leader may be silent for long beside three Java servers: an election would end the sessions on one side only.
-    config = {**local, "aviary.leaderTimeoutMs": 0}
+    # The zxids are compared, and with kept connections each reconnect would take one.
+    config = {**local, "aviary.leaderTimeoutMs": 0, "aviary.keepConnections": "false"}
     sides = [Ensemble(tmp_path / kind, [kind] * (4 if local else 3), config=config, observers=(4,)) for kind in ("apache", under_test)]
     started.extend(sides)
     for each in sides:
