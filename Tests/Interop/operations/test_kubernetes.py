@@ -47,7 +47,7 @@ def three(cluster: Namespace) -> Namespace:
 def test_chart_and_manifests_have_one_design(tmp_path: pathlib.Path) -> None:
     (tmp_path / "spec.yaml").write_text("ensemble: zk-zookeeper\nservers: 3\n")
     designs = []
-    for documents in (template({"replicaCount": 3}), list(yaml.safe_load_all(render("kubernetes", tmp_path / "spec.yaml")))):
+    for documents in (template({"replicaCount": 3, "liveSettings": False}), list(yaml.safe_load_all(render("kubernetes", tmp_path / "spec.yaml")))):
         kinds = {each["kind"]: each for each in documents}
         pod = kinds["StatefulSet"]["spec"]["template"]["spec"]
         [container] = pod["containers"]

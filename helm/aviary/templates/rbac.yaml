@@ -12,7 +12,9 @@ rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [watch]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ensemble], verbs: [get, watch, patch]}
+  {{- if include "aviary.live" . }}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-settings], verbs: [watch]}
+  {{- end }}
   {{- if not .Values.admin.existingSecret }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
   {{- end }}
