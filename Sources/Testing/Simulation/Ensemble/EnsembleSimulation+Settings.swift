@@ -20,7 +20,8 @@ extension EnsembleSimulation {
         quorum.sendsSnapshotsOnly = movesLeader && seed % 13 == 7
         // In some runs no server keeps connections, or server 3 stands for an earlier release.
         quorum.logsSessionMoves =
-            (movesLeader || seed % 4 != 1) && (seed % 11 != 0 || server.id != ServerID(3))
+            (movesLeader || seed % 4 != 1 && powerGoesAt == nil)
+            && (seed % 11 != 0 || server.id != ServerID(3))
         var settings = ReplicaSettings(
             server: server.id, quorum: quorum, membership: server.files.committed)
         settings.reconfigEnabled = isReconfiguring
