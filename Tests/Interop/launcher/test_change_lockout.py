@@ -45,7 +45,9 @@ def test_the_only_server_that_admits_the_launcher_can_leave(aviary: Launcher) ->
     path = spec(aviary, SASL)
     path.write_text(path.read_text().replace("servers: 3", "servers: [{id: 1}, {id: 2}, {id: 3, config: {sessionRequireClientSASLAuth: false}}]"))
     aviary.do("apply", path)
-    aviary.do("remove", 3)
+    code, _, err = aviary("remove", 3)
+    # Only server 3 admits the test client, which may not find it in time.
+    assert code == 0 or code == 1 and "all steps are done, but the test client could not write" in err, err
     assert set(aviary.servers()) == {1, 2}
     assert json.loads(aviary.do("apply", "--abandon", "--json"))["givenUp"] == []
 
