@@ -53,7 +53,7 @@ class Nemesis:
     KINDS = {"kill one": 10, "kill the leader": 12, "kill a majority": 5, "kill all": 5, "stop and start": 4, "pause one": 6,
              "pause the leader": 8, "isolate one": 6, "isolate the leader": 8, "halves": 5, "one direction": 8, "deaf leader": 5,
              "mute leader": 5, "a bridge": 5, "slow links": 6, "clients cut off": 3, "full disk": 8, "flipped bits": 10,
-             "kill during recovery": 5, "blinking links": 4, "brief pause": 5}
+             "kill during recovery": 5, "blinking links": 4, "brief pause": 5, "move the leader": 14}
     # These faults end by themselves, and no other fault may happen at the same time.
     ALONE = ("flipped bits", "full disk", "brief pause")
 
@@ -198,6 +198,17 @@ class Nemesis:
             for number in self.paused:
                 self.world.servers[number].tell(signal.SIGCONT)
         return done
+
+    def move_the_leader(self):
+        """Asks for some hand-overs in a row. Apache ZooKeeper has none."""
+        moved = []
+        for _ in range(self.random.randrange(1, 6) if self.world.aviary == self.all() else 0):
+            leader = self.world.leader()
+            successor = self.random.choice(self.others(leader))
+            if leader and self.world.hand_over(leader, successor):
+                moved.append(successor)
+            time.sleep(self.random.uniform(0.05, 0.5))
+        return f"to {moved}" if moved else None
 
     # -- the network
     def cut(self, links):

@@ -2,6 +2,7 @@
 
 The network consists of namespaces (`namespaces.py`), or of proxies (`proxies.py`) where the machine allows no namespaces.
 """
+import contextlib
 import os
 import pathlib
 import shutil
@@ -140,6 +141,15 @@ class World:
             return session.call(w.SET_DATA, w.Out().string("/").buffer(b"").int(-1).bytes()).err == 0
         finally:
             session.close()
+
+    def hand_over(self, leader, successor):
+        """Returns whether the leader has agreed to hand over."""
+        request = w.Out().int(-1).int(-1).string(f"leader={successor}").long(-1).bytes()
+        try:
+            with contextlib.closing(self.servers[leader].session(timeout_ms=4000, io_timeout=3)) as session:
+                return session.call(w.RECONFIG, request).err == 0
+        except (OSError, w.Disconnected):
+            return False
 
     # -- trees
     def tree(self, number):
