@@ -4,18 +4,58 @@
 from __future__ import annotations
 
 import argparse
+import base64
+import contextlib
+import http.client
 import json
+import signal
 import ssl
 import statistics
 import time
 from collections.abc import Callable
 
 from figures import Figure, Figures
-from peers import BusyClients, Launcher, Peers, closed
+from peers import BusyClients, Etcd, Launcher, Peers, closed, eventually
 
 
 def dropped(name: str) -> Figure:
     return Figure(name, "", summarize=statistics.mean)
+
+
+class EtcdWatches:
+    """Ten watches at each server of etcd, each on a connection of its own."""
+
+    def __init__(self, etcd: Etcd) -> None:
+        self.etcd, self.streams = etcd, []
+        for number in [0, 1, 2] * 10:
+            connection = http.client.HTTPConnection("127.0.0.1", etcd.ports[number][0], timeout=20)
+            connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": base64.b64encode(b"key").decode()}}))
+            stream = connection.getresponse()
+            assert b"created" in stream.readline()
+            self.streams.append((number, stream))
+
+    def dropped(self, writer: int) -> list[int]:
+        """Writes through one server, and returns the server of each watch that does not see it."""
+        def sees(stream: http.client.HTTPResponse) -> bool:
+            with stream, contextlib.suppress(OSError, http.client.HTTPException):
+                return b"events" in stream.readline()
+            return False
+        eventually(lambda: self.etcd.put(writer), 60, "a write to etcd")
+        return [number for number, stream in self.streams if not sees(stream)]
+
+
+def moves_of_etcd(peers: Peers, count: int) -> dict[str, list[float]]:
+    etcd = peers.etcd() if len(peers.kinds) > 1 else None
+    if not etcd:
+        return {}
+    watches = EtcdWatches(etcd)
+    for _ in range(count):
+        leader = etcd.leader()
+        successor = etcd.ask((leader + 1) % 3, "maintenance/status", {})["header"]["member_id"]
+        etcd.ask(leader, "maintenance/transfer-leadership", {"targetID": successor})
+    lost = watches.dropped(0)
+    peers.clear()
+    return {"etcd": [len(lost)]}
 
 
 def failures(peers: Peers, options: argparse.Namespace) -> Figures:
@@ -35,11 +75,22 @@ def failures(peers: Peers, options: argparse.Namespace) -> Figures:
             others.add(kind, len(lost) - lost.count(leader.address))
             own.add(kind, lost.count(leader.address))
             peers.clear()
+        for _ in range(options.kills if len(peers.kinds) > 1 else 0):
+            if etcd := peers.etcd():
+                watches, first = EtcdWatches(etcd), etcd.leader()
+                etcd.processes[first].send_signal(signal.SIGKILL if fault == "is killed" else signal.SIGSTOP)
+                time.sleep(1)
+                etcd.processes[first].send_signal(signal.SIGCONT)
+                lost = watches.dropped((first + 1) % 3)
+                others.add("etcd", len(lost) - lost.count(first))
+                own.add("etcd", lost.count(first))
+            peers.clear()
         yield from (others, own)
 
 
 def planned(peers: Peers, options: argparse.Namespace) -> Figures:
     """Apache ZooKeeper has no such commands."""
+    beside = moves_of_etcd(peers, options.moves)
     for is_secure, threads in ((False, 0), (False, 2), (True, 0), (True, 2)):
         aviary, name = Launcher(peers.place("aviary")), f"{'TLS' if is_secure else 'plain'}, {threads} I/O threads"
         aviary.folder.mkdir()
@@ -56,7 +107,9 @@ def planned(peers: Peers, options: argparse.Namespace) -> Figures:
             with BusyClients(aviary.addresses().split(","), tls=context) as busy:
                 for _ in range(options.moves):
                     aviary.do("leader", "move", aviary.leader() % 3 + 1)
-                yield Figure(f"{name}: connections dropped by {options.moves} moves of the leader", "", {"aviary": [len(busy.take_dropped())]})
+                yield Figure(f"{name}: connections dropped by {options.moves} moves of the leader", "",
+                             {"aviary": [len(busy.take_dropped())], **beside})
+                beside = {}
                 config |= {"maxClientCnxns": 90, "snapCount": 90000}
                 file.write_text(json.dumps(spec))
                 began = time.monotonic()
