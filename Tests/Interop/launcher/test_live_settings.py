@@ -1,6 +1,7 @@
 """Settings that change without a restart."""
 import json
 import signal
+import subprocess
 
 import pytest
 from conformance import zkwire
@@ -87,6 +88,14 @@ def test_hosts(machines, launcher, site, kazoo):
 def test_containers(module_engine, site, kazoo):
     site.keys |= {"runtime": "docker", "docker": {"image": module_engine.image}, "ports": places.free_port()}
     change_unnoticed(site, kazoo)
+    # The containers still see the first file, which has only Ann.
+    site.users("bob")
+    site.do("apply", site.spec())
+    reloads = site.do("logs", 1).count("Reloaded the settings")
+    subprocess.run(["docker", "kill", "--signal", "USR1", "live-1"], check=True)
+    eventually(lambda: site.do("logs", 1).count("Reloaded the settings") > reloads, 30, "the reload")
+    assert "no changes" in site.do("plan")
+    assert kazoo(site.addresses().split(",")[0], **login("bob")).exists("/")
 
 
 def test_a_bad_value_changes_nothing(site):

@@ -9,17 +9,17 @@ final class JMXResponder: HTTPResponder {
     private let turns: ServerTurns
     private let host: NIOLoopBound<ReplicaHost>
     private let dialect: JMXDialect
-    private let configuration: ServerConfiguration
+    private let server: NIOLoopBound<RunningServer>
 
     init(
-        _ host: ReplicaHost, _ dialect: JMXDialect, _ configuration: ServerConfiguration,
+        _ host: ReplicaHost, _ dialect: JMXDialect, _ server: RunningServer,
         on loop: any EventLoop
     ) {
         self.loop = loop
         self.turns = ServerTurns(of: host.loop, on: loop)
         self.host = NIOLoopBound(host, eventLoop: host.loop)
         self.dialect = dialect
-        self.configuration = configuration
+        self.server = NIOLoopBound(server, eventLoop: host.loop)
     }
 
     func bodyBound(_ request: HTTPRequest) -> EventLoopFuture<HTTPBodyBound> {
@@ -30,12 +30,14 @@ final class JMXResponder: HTTPResponder {
         guard request.method == .GET || request.method == .HEAD else {
             return loop.makeSucceededFuture(.plain(.methodNotAllowed, "use GET"))
         }
-        return turns.take { [host] in JMXBeans(of: host.value.replica, Clock.now()) }
-            .map { [dialect, configuration] beans in
-                HTTPResponse(
-                    .ok, PrometheusText.mediaType,
-                    beans.text(in: dialect, configuration)
-                        + ProcessMetrics.text(hasLaterNames: true))
-            }
+        return turns.take { [host, server] in
+            (JMXBeans(of: host.value.replica, Clock.now()), server.value.present.configuration)
+        }
+        .map { [dialect] beans, configuration in
+            HTTPResponse(
+                .ok, PrometheusText.mediaType,
+                beans.text(in: dialect, configuration)
+                    + ProcessMetrics.text(hasLaterNames: true))
+        }
     }
 }

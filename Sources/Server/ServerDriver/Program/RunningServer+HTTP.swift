@@ -65,7 +65,7 @@ extension RunningServer {
         guard let exporter = files.configuration.metrics.jmxExporter, let dialect = exporter.dialect
         else { return }
         let loop = httpGroup.next()
-        let responder = JMXResponder(host, dialect, files.configuration, on: loop)
+        let responder = JMXResponder(host, dialect, self, on: loop)
         open(
             HTTPListener(on: loop, responder, idleTimeout: .seconds(60)), exporter.address,
             exporter.port, "metrics with the names of the JMX exporter",

@@ -128,7 +128,7 @@ extension RunningServer {
 
     /// Writes a line about the server itself to the audit log.
     func audit(_ operation: String, _ result: String) {
-        guard files.configuration.isAudited else { return }
+        guard present.configuration.isAudited else { return }
         serverLog.write(
             .info,
             "audit: user=\(ServerProcess.user)\toperation=\(operation)\tresult=\(result)")

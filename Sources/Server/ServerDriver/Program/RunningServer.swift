@@ -80,9 +80,9 @@ final class RunningServer {
         let signals = control == nil ? StopSignals { ended.succeed(0) } : nil
         let reloads = guest == nil ? reloadAtSignal(host.futureResult) : []
         control?.begin(host.futureResult) { ended.succeed(0) }
-        audit("serverStart", "success")
+        loop.execute { this.value.audit("serverStart", "success") }
         let code = (try? ended.futureResult.wait()) ?? 1
-        audit("serverStop", "invoked")
+        try? loop.submit { this.value.audit("serverStop", "invoked") }.wait()
         signals?.stop()
         for source in reloads { source.cancel() }
         control?.end()

@@ -24,11 +24,11 @@ extension ServerFiles {
             return []
         }
         do throws(ConfigurationProblem) {
-            var text = copy
-            if text == nil {
-                text = try ServerFiles.content(of: AbsolutePath.of(file), in: fileSystem)
-            }
-            guard let text else {
+            let seen = try ServerFiles.content(of: AbsolutePath.of(file), in: fileSystem)
+            if let copy { loginCopy = (copy, seen) }
+            // A container still sees a mounted file that was replaced, with users who were removed since.
+            if loginCopy?.seen != seen { loginCopy = nil }
+            guard let text = loginCopy?.text ?? seen else {
                 return problem("java.security.auth.login.config: there is no file \(file)")
             }
             loginChecksum = ReloadFiles.checksum(of: text)

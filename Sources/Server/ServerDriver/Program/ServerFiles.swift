@@ -35,6 +35,8 @@ struct ServerFiles {
     var options = ServerEnvironment()
     /// The checksum of the JAAS file; empty if there is none.
     var loginChecksum = ""
+    /// The launcher's last copy of the JAAS file, and what this process saw in the file at that time.
+    var loginCopy: (text: String, seen: String?)?
     /// The options of its sections in use, without the users of clients: no reload changes them.
     var fixedLogins: [[String]?] = []
 
