@@ -124,6 +124,13 @@ def writes(peers: Peers, options: argparse.Namespace) -> Figures:
                                   "--op", "set", "--size", size, "--connections", 16, "--pipeline", 16)
 
 
+def waiting(peers: Peers, options: argparse.Namespace) -> Figures:
+    """`set` on three servers, by 16 clients that wait for each answer."""
+    targets, floor = three_servers(peers), peers.floor(disks=3)
+    yield from processor_time(options, "set 100 B on three servers, one at a time", {**targets, "floor": (floor.address, floor.pids)},
+                              "--op", "set", "--connections", 16, "--pipeline", 1)
+
+
 def sessions(peers: Peers, options: argparse.Namespace) -> Figures:
     """Sessions that are opened and closed at once, on three servers."""
     targets = three_servers(peers)
@@ -290,4 +297,4 @@ def used(kind: str, pid: int) -> int:
 
 
 ALL: dict[str, Callable[[Peers, argparse.Namespace], Figures]] = {
-    each.__name__: each for each in (reads, tls, writes, single, sessions, memory, start, up, failover)}
+    each.__name__: each for each in (reads, tls, writes, waiting, single, sessions, memory, start, up, failover)}
