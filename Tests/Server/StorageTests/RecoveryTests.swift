@@ -198,6 +198,10 @@ struct RecoveryTests {
         try disk.writeLog(3002...3010)
         disk.fileSystem.install([], at: "/data/version-2/acceptLoss.\(Zxid(3002).hex)")
         #expect(try disk.recover(options).1.recent.map(\.zxid) == zxids(3002...3010))
+        options.recentSizeMax = 3 * (try disk.recover(options).1.recent[0].bytes.count)
+        #expect(try disk.recover(options).1.recent.map(\.zxid) == zxids(3008...3010))
+        options.recentSizeMax = 0
+        #expect(try disk.recover(options).1.recent.map(\.zxid) == [Zxid(3010)])
     }
 
     @Test(arguments: [

@@ -143,6 +143,7 @@ package enum Recovery {
         into sink: inout some RecoverySink
     ) throws(StorageError) {
         let start = check.last.next
+        var recent = RecentEntries(options)
         var walk = try LogWalk(
             DataFile.holding(from: start, of: logs), in: fileSystem, purpose: .start)
         while let record = try walk.next() {
@@ -163,29 +164,25 @@ package enum Recovery {
                     path: walk.file.path, offset: record.offset)
             }
             let entry = LogEntry(zxid: record.zxid, bytes: record.entry)
-            note(entry, after: last, options, &report)
+            note(entry, after: last, &recent, &report)
             sink.replay(transaction, entry: entry)
             if let isEqual = sink.hasDigest(of: transaction) { check.compared(isEqual: isEqual) }
         }
-        report.recent = report.recent.suffix(options.recentCountMax)
+        report.recent = Array(recent.all)
         report.repairs = walk.repairs
     }
 
     private static func note(
-        _ entry: LogEntry, after last: Zxid, _ options: RecoveryOptions,
+        _ entry: LogEntry, after last: Zxid, _ recent: inout RecentEntries,
         _ report: inout RecoveryReport
     ) {
         report.replayedCount += 1
-        if !entry.zxid.isNext(after: last) { report.recent.removeAll() }
+        if !entry.zxid.isNext(after: last) { recent.removeAll() }
         guard entry.zxid > last else {
             report.outOfOrderCount += 1
             return
         }
-        report.recent.append(entry)
-        // Cut the list rarely, because each cut moves the rest.
-        if report.recent.count >= 2 * options.recentCountMax + 16 {
-            report.recent.removeFirst(report.recent.count - options.recentCountMax)
-        }
+        recent.append(entry)
     }
 
     private static func repair(

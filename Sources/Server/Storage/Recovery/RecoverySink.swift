@@ -49,6 +49,8 @@ package struct RecoveryOptions: Sendable {
     package var isNotingZxids = false
     /// How many of the last transactions are kept for learners (`zookeeper.commitLogCount`).
     package var recentCountMax = 500
+    /// How many bytes these may take together; the last transaction is kept in any case.
+    package var recentSizeMax = 1 << 20
 
     /// Makes the default settings.
     package init() {}
