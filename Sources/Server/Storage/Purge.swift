@@ -22,6 +22,17 @@ package enum Purge {
             found += 1
         }
         guard let oldestKept else { return [] }
+        return try run(directories, before: oldestKept, in: fileSystem)
+    }
+
+    /// Removes the history before a snapshot, and returns the removed paths.
+    ///
+    /// `isTight`: also the log that ends with the snapshot goes, which Apache ZooKeeper would keep.
+    static func run(
+        _ directories: DataDirectories, before oldestKept: Zxid, isTight: Bool = false,
+        in fileSystem: any FileSystem
+    ) throws(StorageError) -> [String] {
+        let snapshots = try DataFile.list(.snapshot, in: directories.snapshots, of: fileSystem)
         var removed = try unnumbered(.snapshot, in: directories.snapshots, of: fileSystem)
         for file in snapshots where file.zxid < oldestKept { removed.append(file.path) }
         // Remove the snapshots before the logs: no snapshot may be left without the log that it
@@ -30,7 +41,9 @@ package enum Purge {
 
         let logs = try DataFile.list(.log, in: directories.logs, of: fileSystem)
         // A log is named after its first transaction, so the log before may hold the next one.
-        let firstKept = logs.lastIndex { $0.zxid <= oldestKept } ?? logs.startIndex
+        let firstKept =
+            logs.lastIndex { $0.zxid <= (isTight ? oldestKept.next : oldestKept) }
+            ?? logs.startIndex
         var removedLogs = try unnumbered(.log, in: directories.logs, of: fileSystem)
         removedLogs += logs[..<firstKept].map(\.path)
         try remove(removedLogs, from: directories.logs, fileSystem)

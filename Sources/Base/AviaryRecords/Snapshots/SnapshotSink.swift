@@ -51,3 +51,14 @@ extension SnapshotError: CustomStringConvertible {
         }
     }
 }
+
+/// Ignores the content of a snapshot, for a reader that only checks its form.
+package struct IgnoringSink: SnapshotSink {
+    package init() {}
+
+    package func receivedSession(_ session: SessionID, timeout: Int32) {}
+    package func receivedACL(_ list: [ACL], index: Int64) {}
+    package func receivedZnode(path: RawSpan, data: RawSpan?, aclIndex: Int64, stat: StatPersisted)
+    {}
+    package func receivedEnd() {}
+}

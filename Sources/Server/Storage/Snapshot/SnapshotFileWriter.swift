@@ -16,7 +16,8 @@ package struct SnapshotFileWriter: ~Copyable, Sendable {
     /// How many bytes are written between two syncs.
     ///
     /// Then the last sync is short, and the log on the same disk never waits for a whole snapshot.
-    private static let syncInterval: Int64 = 16 << 20
+    /// Unsynced pages also count against the memory limit of a container.
+    private static let syncInterval: Int64 = 4 << 20
 
     private let fileSystem: any FileSystem
     private let file: DataFile
