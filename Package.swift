@@ -62,6 +62,8 @@ let package = Package(
         module("Base/AviaryJute", []),
         // Deliberate bugs, for the mutation tests
         module("Base/AviaryMutants", []),
+        // The call by which the C library gives back free memory
+        module("Base/CAllocator", []),
         // Checksums that need special instructions
         module("Base/CChecksum", []),
         // The call by which a process becomes the parent of orphans
@@ -116,7 +118,9 @@ let package = Package(
         // zoo.cfg and the list of members
         module("Server/Configuration", ["AviaryJute", "AviaryRecords", "Formats"]),
         // Znodes, watches, ACLs and quotas
-        module("Server/Tree", ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum"]),
+        module(
+            "Server/Tree",
+            ["AviaryJute", "AviaryMutants", "AviaryRecords", "CAllocator", "CChecksum"]),
         // The transaction log, snapshots and recovery
         module(
             "Server/Storage",
@@ -163,7 +167,8 @@ let package = Package(
             "Server/ServerDriver",
             [
                 "AviaryClient", "AviaryJute", "AviaryKerberos", "AviaryRecipeMachines",
-                "AviaryRecords", "CChecksum", "Certificates", "ClientLogins", "Configuration",
+                "AviaryRecords", "CAllocator", "CChecksum", "Certificates", "ClientLogins",
+                "Configuration",
                 "ConsolePage", "Crypto", "DataHistory", "Formats", "Messages",
                 "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
                 "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",

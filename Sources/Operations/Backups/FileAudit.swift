@@ -99,7 +99,7 @@ package struct FileAudit: Sendable {
     private static func read(
         _ snapshot: DataFile, with logs: [DataFile], in fileSystem: any FileSystem
     ) throws(StorageError) {
-        let (tree, trailer) = try PastTree.load(snapshot, logs, in: fileSystem) {
+        let (tree, trailer) = try PastTree.load(snapshot, logs, in: fileSystem, keepsData: false) {
             $0.digest?.zxid ?? .zero
         }
         guard let wanted = trailer.digest, wanted.version == TransactionDigest.version else {

@@ -22,9 +22,10 @@ package enum PastTree {
     /// Returns the tree of a snapshot and the transactions after it, up to `target`.
     package static func load(
         _ snapshot: DataFile, _ logs: [DataFile], in fileSystem: any FileSystem,
+        keepsData: Bool = true,
         through target: (SnapshotTrailer) -> Zxid
     ) throws(StorageError) -> (tree: DataTree, trailer: SnapshotTrailer) {
-        let (loaded, trailer) = try PastTree.loader(snapshot, in: fileSystem)
+        let (loaded, trailer) = try PastTree.loader(snapshot, in: fileSystem, keepsData: keepsData)
         var loader = loaded
         try replay(logs, in: fileSystem, after: snapshot.zxid, through: target(trailer), &loader)
         return (loader.tree, trailer)
@@ -32,10 +33,11 @@ package enum PastTree {
 
     /// Returns a loader with the tree of a snapshot.
     static func loader(
-        _ snapshot: DataFile, in fileSystem: any FileSystem
+        _ snapshot: DataFile, in fileSystem: any FileSystem, keepsData: Bool = true
     ) throws(StorageError) -> (loader: DatabaseLoader, trailer: SnapshotTrailer) {
         var loader = DatabaseLoader(DataTree(seed: .random(in: .min ... .max)))
         loader.reset()
+        loader.tree.keepsData = keepsData
         let trailer = try SnapshotFileReader.read(snapshot, in: fileSystem, into: &loader)
         loader.loadedSnapshot(snapshot.zxid, trailer: trailer)
         return (loader, trailer)

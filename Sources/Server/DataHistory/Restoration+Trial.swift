@@ -24,7 +24,7 @@ extension Restoration {
         guard let first = written.snapshots.first else {
             throw StorageError(.notFound, "has no snapshot", path: written.name)
         }
-        let (loaded, trailer) = try PastTree.loader(first, in: fileSystem)
+        let (loaded, trailer) = try PastTree.loader(first, in: fileSystem, keepsData: false)
         var loader = loaded
         var isEqual: Bool?
         var scan = try LogScan(written.logs, from: first.zxid.next, in: fileSystem)

@@ -57,6 +57,7 @@ extension Restoration {
         _ directories: DataDirectories, in fileSystem: any FileSystem, endingWith last: Zxid
     ) throws(StorageError) {
         var loader = DatabaseLoader(DataTree(seed: .random(in: .min ... .max)))
+        loader.tree.keepsData = false
         var options = RecoveryOptions()
         options.isRepairing = false
         let report = try Recovery.run(directories, in: fileSystem, options: options, into: &loader)

@@ -2,6 +2,7 @@
 // entry without references is removed. The index of an entry in snapshots is never used again for
 // another list, so that a snapshot can be written while the tree changes.
 
+import AviaryJute
 import AviaryRecords
 
 /// The ACLs of a tree, by slot (in memory) and by index (on disk).
@@ -28,6 +29,9 @@ struct ACLTable {
     private var recent: Int32 = ACLTable.open
     /// The index of the next new list.
     private(set) var nextIndex: Int64 = 1
+
+    /// The approximate bytes of all lists.
+    private(set) var memorySize = 0
 
     /// The number of lists.
     var count: Int { slotsByIndex.count }
@@ -108,6 +112,7 @@ struct ACLTable {
         if slotsByList[list] == nil { slotsByList[list] = slot }
         slotsByIndex[index] = slot
         nextIndex = max(nextIndex, index + 1)
+        memorySize += ACL.memorySize(of: list)
         return slot
     }
 
@@ -117,6 +122,14 @@ struct ACLTable {
         slotsByIndex[entry.index] = nil
         entries[Int(slot)] = Entry(index: -1, list: [], references: -1)
         freeSlots.append(slot)
+        memorySize -= ACL.memorySize(of: entry.list)
         if recent == slot { recent = ACLTable.open }
+    }
+}
+
+extension ACL {
+    /// Returns the approximate bytes that a list needs in a tree.
+    fileprivate static func memorySize(of list: [ACL]) -> Int {
+        list.reduce(160) { $0 + 128 + $1.identity.id.bytes.count }
     }
 }

@@ -4,6 +4,8 @@
 // moment, and later keep the gaps: in a large tree, a sixth of its memory. So they have pages of
 // their own, and each page has blocks of one size. A page without blocks goes back to the system.
 
+import CAllocator
+
 /// Blocks of memory for the contents of znodes.
 ///
 /// Only the tree's owner may use it, like the slab.
@@ -41,6 +43,8 @@ struct ContentMemory: ~Copyable {
         var empty: [UnsafeMutableRawPointer] = unsafe []
         /// All memory from the system.
         var regions: [UnsafeMutableRawPointer] = unsafe []
+        /// The bytes of large blocks that the system's allocator has got back, and may keep.
+        var idleSize = 0
     }
 
     /// The number of block sizes.
@@ -100,6 +104,7 @@ struct ContentMemory: ~Copyable {
     @unsafe
     func allocate(byteCount: Int) -> UnsafeMutableRawPointer {
         guard byteCount <= ContentMemory.blockSizeMax else {
+            unsafe state.pointee.idleSize = max(0, state.pointee.idleSize - byteCount)
             return .allocate(byteCount: byteCount, alignment: 8)
         }
         let sizeClass = ContentMemory.sizeClass(byteCount)
@@ -120,7 +125,10 @@ struct ContentMemory: ~Copyable {
     /// Frees memory that `allocate` has returned for the same `byteCount`.
     @unsafe
     func free(_ block: UnsafeMutableRawPointer, byteCount: Int) {
-        guard byteCount <= ContentMemory.blockSizeMax else { return unsafe block.deallocate() }
+        guard byteCount <= ContentMemory.blockSizeMax else {
+            unsafe state.pointee.idleSize += byteCount
+            return unsafe block.deallocate()
+        }
         let sizeClass = ContentMemory.sizeClass(byteCount)
         let offset = Int(bitPattern: block) & (ContentMemory.pageSize - 1)
         let page = unsafe (block - offset).assumingMemoryBound(to: Page.self)
@@ -141,6 +149,11 @@ struct ContentMemory: ~Copyable {
 
     @unsafe
     private func newPage(_ sizeClass: Int) -> UnsafeMutablePointer<Page> {
+        if unsafe state.pointee.idleSize > 4 << 20 {
+            // Small znodes take the place of large ones, and cannot use their memory.
+            unsafe state.pointee.idleSize = 0
+            aviary_release_idle_memory()
+        }
         if unsafe state.pointee.empty.isEmpty { addRegion() }
         let place = unsafe state.pointee.empty.removeLast()
         let page = unsafe place.bindMemory(to: Page.self, capacity: 1)

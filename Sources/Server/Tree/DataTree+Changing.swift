@@ -59,6 +59,7 @@ extension DataTree {
         contentSize += slab.contentSize(of: index)
         slab[index].checksumPrefix = slab.checksumPrefix(of: index)
         digest &+= digest(of: index)
+        if !keepsData { dropData(of: index) }
         if slab[parent].childCount % DataTree.childCountStep == 0 { noteNewChildren(of: parent) }
         if data?.byteCount ?? 0 >= largeSize - 4 { noteLargeData(of: index) }
         if stat.cversion >= SequenceCounters.high { noteHighCounter(of: index) }
@@ -122,8 +123,16 @@ extension DataTree {
         slab[index].checksumPrefix = slab.checksumPrefix(of: index)
         digest &+= digest(of: index)
         contentSize += slab.contentSize(of: index)
+        if !keepsData { dropData(of: index) }
         if data?.byteCount ?? 0 >= largeSize - 4 { noteLargeData(of: index) }
         if stat.cversion >= SequenceCounters.high { noteHighCounter(of: index) }
+    }
+
+    /// Frees data whose checksum is known.
+    private func dropData(of index: ZnodeIndex) {
+        guard slab.isDigested(index) else { return }
+        contentSize -= slab[index].dataCount
+        slab.replaceData(of: index, with: nil)
     }
 
     /// Replaces the ACL of a znode, and takes over one reference to the new one.

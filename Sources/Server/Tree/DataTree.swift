@@ -25,6 +25,8 @@ package final class DataTree {
     /// The size from which data or a list of children counts as large, in bytes.
     let largeSize: Int
     var large = LargeZnodes()
+    /// Whether znodes keep their data; a tree that only checks digests needs none.
+    package var keepsData = true
 
     /// The sum of the digests of all znodes outside of `/zookeeper/`.
     package internal(set) var digest: UInt64 = 0
@@ -97,6 +99,21 @@ package final class DataTree {
 
     /// The size of all paths and data, in bytes.
     package var approximateDataSize: Int { contentSize }
+
+    /// The bytes of a znode beside its path and data.
+    package static let znodeOverhead = 160
+
+    /// The bytes that the end of its session needs for an ephemeral znode.
+    package static let ephemeralOverhead = 1024
+
+    /// The approximate bytes that the tree needs.
+    ///
+    /// The record of a deleted znode and its place in the path table stay, for the next znode.
+    package var memorySize: Int {
+        let freeCount = Int(slab.recordCount) - slab.count
+        return contentSize + slab.count * Self.znodeOverhead + freeCount * 120 + ephemeralCount
+            * Self.ephemeralOverhead + acls.memorySize
+    }
 }
 
 extension RawSpan {

@@ -87,6 +87,9 @@ package final class FrozenTree {
         return .complete
     }
 
+    /// The bytes of the znodes that have changed since the last slice.
+    package var keptSize: Int { znodes.output.count }
+
     /// Lets the tree keep no more znodes for this snapshot.
     package func abandon() { tree.frozen.removeAll { $0 === znodes } }
 

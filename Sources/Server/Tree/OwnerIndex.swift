@@ -82,6 +82,15 @@ struct OwnerIndex: ~Copyable {
         return (znodes, count)
     }
 
+    fileprivate func has(_ count: Int, of kind: OwnerKind) -> Bool {
+        var place = head(of: kind)
+        for _ in 0..<count {
+            guard place >= 0 else { return false }
+            place = elements[place].next
+        }
+        return true
+    }
+
     private mutating func count(_ kind: OwnerKind, _ change: Int) {
         switch kind {
         case .ephemeral: ephemeralCount += change
@@ -132,6 +141,11 @@ extension DataTree {
         of session: SessionID, countMax: Int
     ) -> (znodes: [ZnodeIndex], count: Int) {
         owners.first(countMax, of: .ephemeral(session))
+    }
+
+    /// Returns whether a session has at least `count` ephemerals.
+    package func hasEphemerals(_ count: Int, of session: SessionID) -> Bool {
+        owners.has(count, of: .ephemeral(session))
     }
 
     /// The sessions with ephemerals, sorted.

@@ -1,0 +1,7 @@
+#ifndef CALLOCATOR_H
+#define CALLOCATOR_H
+
+/// Lets the allocator give its free pages back to the system, if it does not do so by itself.
+void aviary_release_idle_memory(void);
+
+#endif
