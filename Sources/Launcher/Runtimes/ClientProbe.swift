@@ -158,7 +158,9 @@ final class ClientProbe: Sendable {
             node = try await granted.create(
                 "/aviary-probe-", data: [], mode: .ephemeralSequential)
         } catch {
-            if error.code == .noAuth { state.withLock { $0.refused() } }
+            if error.code == .noAuth || error.code == .quotaExceeded {
+                state.withLock { $0.refused() }
+            }
         }
         if node != nil { state.withLock { $0.succeeded(at: MonotonicClock.seconds()) } }
         while let node, let client, !state.withLock({ $0.isOver }) {

@@ -105,9 +105,9 @@ package final class EnsembleSession: AdminSession {
                 "/aviary-confirm-", data: [], mode: .ephemeralSequential)
             try await client.delete(made.path)
         } catch {
-            // Without permission to write at the root, the refusal is enough: it is logged as a
+            // Without permission or room to write at the root, the refusal is enough: it is logged as a
             // transaction, and a quorum acknowledges it before the client gets the answer.
-            guard error.code == .noAuth else { return false }
+            guard error.code == .noAuth || error.code == .quotaExceeded else { return false }
         }
         confirmedVersion = version
         return true
