@@ -78,6 +78,7 @@ dataLogDir: ""
 # --- Resources and scheduling
 
 # Default: requests of 100m CPU and 128Mi, and no limits. A server keeps all data in memory.
+# The data may take three quarters of a memory limit, less 32Mi. Beyond that, writes that add data are refused.
 resources: {}
 # soft: prefer one server for each node; hard: require it; "": neither. `affinity` replaces it.
 podAntiAffinityPreset: soft

@@ -30,6 +30,7 @@ extension Doctor {
             case .certificates: warning.isError ? "certificate-ended" : "certificate-ending"
             case .files: "files-damaged"
             case .acls: "acl-unknown"
+            case .memory: warning.isError ? "memory-full" : "memory-filling"
             }
         return Finding(
             code, warning.isError ? .error : .warning, server: ids.count == 1 ? ids[0] : nil,
@@ -40,7 +41,15 @@ extension Doctor {
         switch kind {
         case .answers: return byHand("store less in the znode, or spread its children over several")
         case .watches: return byHand("let fewer clients watch the znode, or store less in it")
-        case .disks: return byHand("make room, or set autopurge.purgeInterval=1")
+        case .disks:
+            let purges = facts.servers.allSatisfy {
+                !ids.contains($0.id) || $0.settings.purgeInterval > 0
+            }
+            return byHand(
+                purges
+                    ? "make room, or use a larger disk"
+                    : "make room, or set autopurge.purgeInterval=1")
+        case .memory: return byHand("delete znodes, or raise the memory limit of all servers")
         case .counters:
             return byHand("stop the clients of the znode, delete it, and create it again")
         case .acls: return byHand("as the administrator, set an ACL on the znode, or delete it")

@@ -172,6 +172,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var ioThreadCount: Int?
     /// Whether ClickHouse gets the extensions of its Keeper (`aviary.keeperExtensions`).
     package var hasKeeperExtensions = true
+    /// The server's memory in bytes (`aviary.memoryLimitMb`); nil asks the kernel, and 0 refuses no write.
+    package var memoryLimit: Int?
     /// Whether clients stay connected through a change of leader (`aviary.keepConnections`).
     package var keepsConnections = true
     /// The availability zone of this server, for ClickHouse (`aviary.zone`).

@@ -38,6 +38,8 @@ struct PeerContext {
 
     /// The servers that are known to read signs of life; see Broadcast/Leader+SignsOfLife.swift.
     var signReaders: Set<ServerID> = []
+    /// The memory limits that learners have told this server, also if they are down now.
+    var memoryLimits: [ServerID: Int] = [:]
     var silences = SilenceHistory()
     var lostLeader: LostLeader?
     /// What the last leader has said with UPTODATE: see `QuorumSettings.resolvesExtendedWrites`.

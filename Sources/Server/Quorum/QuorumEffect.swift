@@ -47,10 +47,13 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Blocks, discards the database in memory, reads it again from disk and then calls
     /// `databaseReloaded`. Always the last effect of its list.
     case reloadDatabase
+    /// Discards the database in memory for the first part of a stream, and loads each part. Then
+    /// `loadSnapshot` follows with the rest, or `reloadDatabase`.
+    case loadSnapshotPart([UInt8])
     /// Blocks, replaces the database in memory by this stream (from the sessions to "BenWasHere")
     /// and then calls `snapshotLoaded`. Always the last effect of its list.
     case loadSnapshot([UInt8], zxid: Zxid)
-    /// Applies the proposals that follow the loaded snapshot to memory only, not to the log.
+    /// Applies proposals to memory only, without events, as a start would.
     case extendSnapshot([Proposal])
     /// Blocks and saves a durable snapshot of the database in memory, at its present zxid. Log
     /// segments that a restart would replay over the snapshot are moved away.

@@ -20,6 +20,15 @@ extension QuorumPeer {
         mutating get { leader?.nextZxid ?? .zero }
     }
 
+    /// The smallest memory limit of the other voters; nil if none is known.
+    package var smallestMemoryLimit: Int? {
+        mutating get {
+            context.memoryLimits.lazy.filter { [members = context.committed] in
+                members.isVoter($0.key)
+            }.map(\.value).min()
+        }
+    }
+
     /// Proposes the next transaction; its zxid must be `nextZxid`.
     ///
     /// Does nothing if this server does not lead; the effects then contain a `roleChanged`.

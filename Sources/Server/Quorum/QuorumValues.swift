@@ -41,6 +41,12 @@ package struct QuorumSettings: Equatable, Sendable {
     package var packetSizeMax: Int
     /// The largest snapshot that a leader may send, in bytes.
     package var snapshotSizeMax: Int
+    /// The bytes of a leader's snapshot from which a learner passes them on with `loadSnapshotPart`.
+    package var snapshotPartSize = Int.max
+    /// The bytes of history from which a learner applies them before NEWLEADER.
+    package var pendingSizeMax = Int.max
+    /// The memory of this server in bytes, which it tells its leader; nil if it has no limit.
+    package var memoryLimit: Int?
     /// How many committed proposals are kept in memory for learners that have fallen behind.
     package var committedLogCountMax: Int
     /// How many bytes these proposals may take together.

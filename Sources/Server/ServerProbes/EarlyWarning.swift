@@ -1,6 +1,6 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
-    case answers, watches, disks, counters, certificates, files, acls, tree
+    case answers, watches, disks, counters, certificates, files, acls, tree, memory
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -13,6 +13,7 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
         case .counters: "the sequence numbers of a znode are nearly or all used up"
         case .certificates: "a certificate expires within 30 days, or has expired"
         case .files: "the last start found damaged or missing data files"
+        case .memory: "the tree is near the memory limit, where the leader refuses to let it grow"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"
         }

@@ -310,6 +310,7 @@ def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(places.ROOT / "compose" / "monitoring" / "alerts.yml")], "tests": [
         case('early_warnings{job="zookeeper", key="tree"}', "1x10", ["TreeDiffers"]),
         case('backup_lag_seconds{job="zookeeper"}', "0+60x10", ["BackupBehind"]),
+        case('tree_nearly_full{job="zookeeper", key="/app"}', "1x10", ["TreeNearlyFull"]),
         case('backup_lag_seconds{job="zookeeper"}', "3x10", []),
         case('supervisor_heartbeat_age_seconds{job="zookeeper"}', "100+60x10", ["SupervisorDown"]),
         case('supervisor_repairs_stopped{job="zookeeper"}', "1x10", ["RepairsStopped"]),

@@ -121,6 +121,8 @@ struct DoctorTests {
         .server("server-silent") { $0.mode = nil },
         .server("server-behind") { $0.lag = 100_000 },
         .server("trouble-ahead") { $0.earlyWarnings = ["watches": 1] },
+        .server("memory-filling") { $0.warnings = [ServerWarning(.memory, "/a")] },
+        .server("memory-full") { $0.warnings = [ServerWarning(.memory, "/a", isError: true)] },
         .server("counter-ending") { $0.warnings = [ServerWarning(.counters, "/a")] },
         .server("counter-ended") { $0.warnings = [ServerWarning(.counters, "/a", isError: true)] },
         .server("certificate-ending") { $0.warnings = [ServerWarning(.certificates, "a.pem")] },

@@ -90,6 +90,16 @@ struct SnapshotTransferTests {
         #expect(hasBegun)
     }
 
+    @Test func `a snapshot waits for its link, and ends if too much waits`() {
+        let sent = leader.observed[link]
+        leader.replica.noteBacklog(1 << 20, of: link)
+        leader.pass(1)
+        #expect(leader.observed[link] == sent && leader.replica.tree.isFrozen)
+        leader.replica.noteBacklog(2 << 30, of: link)
+        leader.pass(1)
+        #expect(leader.observed[link] == sent && !leader.replica.tree.isFrozen)
+    }
+
     @Test func `the next slice is due in a millisecond`() throws {
         #expect(leader.replica.nextDeadline == leader.replica.now.monotonicMilliseconds + 1)
         finish()

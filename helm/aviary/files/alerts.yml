@@ -26,8 +26,11 @@ groups:
         expr: jvm_memory_bytes_used{job="zookeeper"} / jvm_memory_bytes_max{job="zookeeper"} > 0.8
         for: 5m
         annotations: {summary: "{{ $labels.instance }} uses over 80 % of its memory"}
+      - alert: TreeNearlyFull
+        expr: tree_nearly_full{job="zookeeper"} > 0
+        annotations: {summary: "{{ $labels.key }} grows at {{ $labels.instance }}: at the memory limit, writes that add data are refused"}
       - alert: TroubleAhead
-        expr: early_warnings{job="zookeeper", key!~"tree|certificates"} > 0
+        expr: early_warnings{job="zookeeper", key!~"tree|certificates|memory"} > 0
         for: 5m
         annotations: {summary: "{{ $labels.instance }} warns about its {{ $labels.key }}: see its log"}
       - alert: TreeDiffers

@@ -133,6 +133,11 @@ public struct LearnerInfo: Equatable, Sendable {
     public var configVersion: Int64
     /// The name of the learner's ensemble; nil if the learner sent none.
     public var ensemble: ByteString?
+    /// The learner's memory in bytes; nil if it has no limit, or sent none.
+    package var memoryLimit: Int?
+
+    /// "AMEM", before the memory limit.
+    private static let memoryMark: Int32 = 0x414D_454D
 
     /// Makes an introduction.
     public init(
@@ -151,6 +156,10 @@ public struct LearnerInfo: Equatable, Sendable {
         self.protocolVersion = try reader.readInt32()
         self.configVersion = reader.remaining >= 8 ? try reader.readInt64() : 0
         self.ensemble = EnsembleMark.read(from: &reader)
+        if reader.remaining >= 12, try reader.readInt32() == Self.memoryMark {
+            let limit = Int(try reader.readInt64())
+            self.memoryLimit = limit > 0 ? limit : nil
+        }
     }
 
     /// Writes 20 bytes and then the ensemble.
@@ -158,7 +167,11 @@ public struct LearnerInfo: Equatable, Sendable {
         writer.writeInt64(server.rawValue)
         writer.writeInt32(protocolVersion)
         writer.writeInt64(configVersion)
-        EnsembleMark.write(ensemble, to: &writer)
+        guard let memoryLimit else { return EnsembleMark.write(ensemble, to: &writer) }
+        // All releases read an empty name as none.
+        EnsembleMark.write(ensemble ?? "", to: &writer)
+        writer.writeInt32(Self.memoryMark)
+        writer.writeInt64(Int64(memoryLimit))
     }
 }
 

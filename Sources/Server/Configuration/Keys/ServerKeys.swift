@@ -41,6 +41,7 @@ extension ConfigurationKey {
         .text("dataLogDir", \.logDirectory, .file),
         .flag("snapshot.trust.empty", \.trustsEmptySnapshot),
         .flag("db.autocreate", \.createsDatabase),
+        .number("aviary.memoryLimitMb", 0...(1 << 24)) { $0.memoryLimit = Int($1) << 20 },
         .flag("datadir.autocreate", \.createsDirectories),
         ConfigurationKey("forceSync") {
             $0.configuration.forceSync = $1.value.trimmed != "no"

@@ -66,7 +66,13 @@ extension Learner {
             guard
                 let rest = try snapshot?.append(
                     stream.takeAll(), sizeMax: context.settings.snapshotSizeMax)
-            else { return false }
+            else {
+                if let part = snapshot?.takePart(of: context.settings.snapshotPartSize) {
+                    context.effects.add(.loadSnapshotPart(part))
+                    mustSaveSnapshot = true
+                }
+                return false
+            }
             stream.append(rest.rawSpan)
         } catch {
             end("the leader's snapshot cannot be read")
@@ -135,7 +141,30 @@ extension Learner {
             receivedNewLeader(packet, epoch, &context)
         } else {
             receivedProposalOrCommit(packet, &context)
+            if pending.byteCount > context.settings.pendingSizeMax { applyEarly(&context) }
         }
+    }
+
+    /// Applies the history so far, because it is too large to wait in memory.
+    ///
+    /// It may not be committed. But this server is then as after a crash at NEWLEADER and a new start.
+    private mutating func applyEarly(_ context: inout PeerContext) {
+        guard !hasEnded, pending.committedCount > 0 else { return }
+        guard !mustSaveSnapshot else { return completeSnapshot(&context) }
+        var flushedAt = pending.byteCount
+        while let proposal = pending.popCommitted() {
+            if let membership = proposal.membership { context.propose(membership) }
+            append(proposal, &context)
+            // The log copies what it has not written yet.
+            guard flushedAt - pending.byteCount > 2 << 20 else { continue }
+            flushedAt = pending.byteCount
+            context.effects.add(.flushLog)
+        }
+        context.effects.add(.flushLog)
+        context.history.becameDurable(through: context.history.lastLogged)
+        var logged: [Proposal] = []
+        while let proposal = context.history.deliverFirst() { logged.append(proposal) }
+        context.effects.add(.extendSnapshot(logged))
     }
 
     /// Handles NEWLEADER: first everything that the leader had committed goes to disk, then the

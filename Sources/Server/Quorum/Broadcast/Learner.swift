@@ -278,13 +278,14 @@ struct Learner {
     private func introduce(_ context: inout PeerContext) {
         guard let link else { return }
         var writer = JuteWriter(capacity: 20)
-        LearnerInfo(
+        var info = LearnerInfo(
             server: context.settings.myID,
             protocolVersion: context.knowsSigns
                 ? LearnerInfo.versionWithSignsOfLife : LearnerInfo.versionWithSecureClients,
             configVersion: context.committed.version,
-            ensemble: context.ensembleMark
-        ).write(to: &writer)
+            ensemble: context.ensembleMark)
+        info.memoryLimit = context.settings.memoryLimit
+        info.write(to: &writer)
         context.effects.send(
             link,
             QuorumPacket(

@@ -115,6 +115,11 @@ extension LearnerMaster {
         learners[index].readsSecureClients =
             info.protocolVersion >= LearnerInfo.versionWithSecureClients
         learners[index].phase = .introduced
+        // Any program can introduce itself, with any id.
+        if context.memoryLimits.count >= 1024 {
+            context.memoryLimits = context.memoryLimits.filter { context.committed.isVoter($0.key) }
+        }
+        context.memoryLimits[info.server] = info.memoryLimit
         context.introduced(
             info.server, readsSigns: info.protocolVersion >= LearnerInfo.versionWithSignsOfLife)
     }

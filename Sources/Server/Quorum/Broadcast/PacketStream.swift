@@ -44,7 +44,7 @@ struct PacketStream {
 
     /// Returns all unread bytes unchanged, for the change from packets to a snapshot.
     mutating func takeAll() -> [UInt8] {
-        let rest = Array(bytes[start...])
+        let rest = start == 0 ? bytes : Array(bytes[start...])
         bytes = []
         start = 0
         return rest

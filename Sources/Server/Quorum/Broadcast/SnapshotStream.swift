@@ -9,6 +9,8 @@ struct SnapshotStream {
     let zxid: Zxid
     private var parser = SnapshotParser()
     private var bytes: [UInt8] = []
+    /// The bytes that `takePart` has removed.
+    private var takenCount = 0
     /// The size of the body in `bytes`; the signature follows it.
     private var bodyCount = 0
 
@@ -31,8 +33,8 @@ struct SnapshotStream {
                 throw .malformed
             }
         }
-        bytes.append(contentsOf: more)
-        guard bytes.count <= sizeMax else { throw .tooLarge }
+        if bytes.isEmpty { bytes = more } else { bytes += more }
+        guard takenCount + bytes.count <= sizeMax else { throw .tooLarge }
         let end = bodyCount + 4 + SnapshotItem.signature.count
         guard parser.isComplete, bytes.count >= end else { return nil }
         var expected = JuteWriter(capacity: 16)
@@ -43,16 +45,13 @@ struct SnapshotStream {
         return rest
     }
 
-    /// Returns the whole stream, including its signature.
-    consuming func takeBytes() -> [UInt8] { bytes }
-}
+    /// Removes the received part of the body if it has at least `size` bytes, and more will follow.
+    mutating func takePart(of size: Int) -> [UInt8]? {
+        guard bytes.count >= size, !parser.isComplete else { return nil }
+        takenCount += exchange(&bodyCount, with: 0)
+        return exchange(&bytes, with: [])
+    }
 
-/// Ignores the content of the stream, which is read when the snapshot is loaded.
-private struct IgnoringSink: SnapshotSink {
-    mutating func receivedSession(_ session: SessionID, timeout: Int32) {}
-    mutating func receivedACL(_ list: [ACL], index: Int64) {}
-    mutating func receivedZnode(
-        path: RawSpan, data: RawSpan?, aclIndex: Int64, stat: StatPersisted
-    ) {}
-    mutating func receivedEnd() {}
+    /// Returns the rest of the stream, including its signature.
+    consuming func takeBytes() -> [UInt8] { bytes }
 }

@@ -39,12 +39,24 @@ package final class SnapshotDownload {
 }
 
 extension Replica {
+    /// The largest snapshot that may go over HTTP, because several copies of it are in memory.
+    package var imageSizeMax: Int {
+        settings.limitsTree ? (settings.memory.spare(beside: tree.memorySize) ?? .max) / 4 : .max
+    }
+
     /// Begins a snapshot of this moment.
     package func beginDownload(for caller: [Identity] = [], _ now: Moment) throws(SnapshotRefusal)
         -> SnapshotDownload
     {
         self.now = now
         guard hasService, !isReadOnly else { throw SnapshotRefusal(answer: .notServing) }
+        guard database.snapshotSize <= imageSizeMax else {
+            throw SnapshotRefusal(
+                answer: AdminAnswer(
+                    error:
+                        "this server has too little memory left for a download: use 'aviary backup', or raise its memory limit",
+                    status: 503))
+        }
         var header = JuteWriter(capacity: 1024)
         header.writeSnapshotSessions(sessions.sorted)
         // A snapshot in the background is older than this one, and no other begins before its end.
@@ -86,6 +98,7 @@ extension Replica {
         guard hasService, !isReadOnly, answer.zxid >= database.newestSnapshot?.zxid ?? .zero else {
             return false
         }
+        abandonSnapshot()
         disk.beginSnapshot(answer.zxid, answer.slices)
         disk.finishSnapshot(answer.trailer)
         database.saved(answer.zxid, now)

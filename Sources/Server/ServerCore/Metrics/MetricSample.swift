@@ -44,6 +44,8 @@ package struct MetricSample: Equatable, Sendable {
     ///
     /// A summary has several of them.
     var keysAndValues: [(key: String, value: JSONValue)] {
+        // Some monitors refuse all of `mntr` if a key has a slash.
+        let label = label?.bytes.first == UInt8(ascii: "/") ? nil : label
         let full = label.map { "\($0)_\(name)" } ?? name
         switch value {
         case .text(let text): return [(full, .string(text))]

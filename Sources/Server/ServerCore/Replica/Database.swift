@@ -28,6 +28,9 @@ final class Database {
     /// The newest snapshot on disk, and its time in seconds since 1970.
     private(set) var newestSnapshot: (zxid: Zxid, seconds: Int64)?
 
+    /// The leader's snapshot while it arrives.
+    private var arriving: ArrivingSnapshot?
+
     /// `largeSize`: the size from which the tree names znodes that fill a large answer.
     init(seed: UInt64, hasDigests: Bool, largeSize: Int = .max) {
         self.tree = DataTree(seed: seed, largeSize: largeSize)
@@ -40,6 +43,7 @@ final class Database {
     func recover(
         from disk: any ReplicaDisk
     ) throws(StorageError) -> (report: RecoveryReport, sessions: Sessions) {
+        arriving = nil
         var loader = DatabaseLoader(tree, hasDigests: hasDigests)
         loader.reset()
         let report = try disk.recover(into: &loader)
@@ -60,25 +64,30 @@ final class Database {
         digests.removeAll()
     }
 
-    /// Replaces the database by a leader's snapshot.
+    /// Whether the tree has only a part of the leader's snapshot.
+    var isPartial: Bool { arriving != nil }
+
+    /// Loads the next part of a leader's snapshot; the first one empties the database.
+    func load(part: [UInt8]) {
+        if arriving == nil { arriving = ArrivingSnapshot(tree) }
+        arriving?.feed(part)
+    }
+
+    /// Replaces the database by a leader's snapshot, or loads the rest of it.
     ///
     /// Returns the sessions in it. `problem`: why the snapshot cannot be read.
     func load(
         _ stream: [UInt8], through zxid: Zxid
     ) -> (sessions: Sessions, isComplete: Bool, problem: SnapshotError?) {
-        var loader = DatabaseLoader(tree)
-        loader.reset()
-        var parser = SnapshotParser(sizeMax: Int64(stream.count))
-        var problem: SnapshotError?
-        do throws(SnapshotError) {
-            _ = try parser.feed(stream.rawSpan, into: &loader)
-        } catch {
-            problem = error
-        }
+        var whole = arriving.take() ?? ArrivingSnapshot(tree)
+        whole.feed(stream)
         // A leader that runs Apache ZooKeeper keeps changing its tree while it sends the snapshot.
         aheadThrough = .endless
         if !Mutant.snapshotZxidForgotten.isOn { tree.lastProcessed = zxid }
-        return (loader.sessionTimeouts, problem == nil && parser.isComplete, problem)
+        return (
+            whole.loader.sessionTimeouts, whole.problem == nil && whole.parser.isComplete,
+            whole.problem
+        )
     }
 
     /// Applies transactions that belong to the leader's snapshot, as if the snapshot contained them.
@@ -201,6 +210,25 @@ final class Database {
     func replaceMembership(by new: Membership, _ now: Moment) {
         tree.setConfiguration(
             Array(new.text.utf8), zxid: Zxid(new.version), time: now.wallMilliseconds)
+    }
+}
+
+/// A snapshot that goes into the tree part by part.
+private struct ArrivingSnapshot {
+    var loader: DatabaseLoader
+    var parser = SnapshotParser()
+    var problem: SnapshotError?
+
+    init(_ tree: DataTree) {
+        loader = DatabaseLoader(tree)
+        loader.reset()
+    }
+
+    mutating func feed(_ part: [UInt8]) {
+        guard problem == nil else { return }
+        do throws(SnapshotError) { _ = try parser.feed(part.rawSpan, into: &loader) } catch {
+            problem = error
+        }
     }
 }
 

@@ -101,12 +101,6 @@ extension DatabaseLoader: RecoverySink {
 extension DataTree {
     /// Returns the whole tree as the body of a snapshot, after these sessions.
     func snapshotBody(sessions: [(id: SessionID, timeout: Int32)]) -> [UInt8] {
-        var writer = JuteWriter(capacity: 1 << 16)
-        let cursor = startSnapshot()
-        writer.writeSnapshotSessions(sessions)
-        cursor.writeACLTable(to: &writer)
-        while case .more = cursor.next(limitBytes: 1 << 20, into: &writer) {}
-        writer.writeSnapshotEnd()
-        return writer.copyBytes()
+        SnapshotBody(self, sessions: sessions).reduce(into: [], +=)
     }
 }

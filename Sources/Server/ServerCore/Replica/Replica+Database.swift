@@ -72,6 +72,7 @@ extension Replica {
         if epoch > max(lastZxid.epoch, .zero) { database.begin(epoch) }
         writes.lastZxid = lastZxid
         role = .standalone
+        updateTreeLimit()
         events.noteRole(role, now)
         installConfiguration(membership)
         sessions.trackAll(now: now.monotonicMilliseconds)
@@ -117,7 +118,7 @@ extension Replica {
         guard let transaction = try? Transaction(decoding: proposal.bytes),
             transaction.header.zxid == proposal.zxid
         else { return false }
-        writes.keep(transaction)
+        if role != .looking { writes.keep(transaction) }
         return true
     }
 
@@ -157,7 +158,19 @@ extension Replica {
         abandonSnapshot()
         try disk.flush()
         let report = try recoverDatabase()
+        if !isReadOnly { scheduleReadOnlyMode() }
         peer?.databaseReloaded(try history(report), now: now.monotonicMilliseconds)
+    }
+
+    /// Loads a part of the leader's snapshot; until its end, no client may read the tree.
+    func loadSnapshot(part: [UInt8]) {
+        if !database.isPartial {
+            treeWillBeReplaced()
+            abandonSnapshot()
+            if isReadOnly { closeAllSessions() }
+            leaveReadOnlyMode()
+        }
+        database.load(part: part)
     }
 
     /// Replaces the database by the leader's snapshot.
@@ -179,6 +192,8 @@ extension Replica {
     /// them.
     func extendSnapshot(_ proposals: [Proposal]) {
         treeWillBeReplaced()
+        // A truncation could not take these changes out of a snapshot with an earlier name.
+        abandonSnapshot()
         do throws(UnreadableTransaction) {
             sessions.replace(by: try database.extend(sessions.timeouts, by: proposals))
             checkLargeZnodes()
@@ -198,14 +213,14 @@ extension Replica {
         let factor = settings.quorum?.snapshotSizeFactor ?? 0
         guard factor > 0 else { return .max }
         // A learner that holds connections would lose them by a snapshot.
-        let least: Int64 = now.monotonicMilliseconds < hold.othersHoldUntil ? 256 << 20 : 0
+        let least: Int64 = now.monotonicMilliseconds < hold.othersHoldUntil ? 16 << 20 : 0
         return max(least, Int64(Double(database.snapshotSize) * factor))
     }
 
     /// Writes the database to a snapshot and waits until it is durable.
     func saveSnapshot(_ zxid: Zxid) throws(StorageError) {
         try disk.saveSnapshot(
-            zxid, body: tree.snapshotBody(sessions: sessions.sorted),
+            zxid, body: SnapshotBody(tree, sessions: sessions.sorted),
             trailer: database.snapshotTrailer)
         database.saved(zxid, now)
     }

@@ -40,6 +40,7 @@ extension Replica {
             log(.info, "Proposing the reconfig \(zxid) for \(administrator(credentials))")
         }
         if let exceeded = preparation.exceededQuota { noteExceeded(exceeded) }
+        if let path = preparation.pathWithoutRoom.take() { noteNoRoom(for: path) }
         let header = TransactionHeader(
             session: session, cxid: xid, zxid: zxid, time: context.time,
             type: isEarlyError ? .error : body.type)
@@ -168,6 +169,7 @@ extension Replica {
         measureTimeToLive(transaction.body, applied.result, before: timeToLiveCount)
         compareDigest(transaction)
         if tree.hasLargeZnodes { checkLargeZnodes() }
+        if preparation.room.sizeMax != .max { watchGrowth(applied.events) }
         fireWatches(applied.events, of: header)
         preparation.pending.applied(header.zxid)
         if !(Mutant.survivorSentAgain.isOn && hold.isActive) { answerWrite(transaction, applied) }

@@ -96,6 +96,7 @@ extension Replica {
         self.now = now
         renewDelayedSessions()
         continueTransfers()
+        updateTreeLimit()
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         checkLeases()
         if hold.nextCheck <= now.monotonicMilliseconds { checkHold() }
@@ -148,6 +149,7 @@ extension Replica {
             }
         case .reloadDatabase: try reloadDatabase()
         case .loadSnapshot(let stream, let zxid): loadSnapshot(stream, zxid)
+        case .loadSnapshotPart(let part): loadSnapshot(part: part)
         case .extendSnapshot(let proposals): extendSnapshot(proposals)
         case .saveSnapshot(let zxid): try saveSnapshot(zxid)
         case .sendSnapshot(let link, _): beginTransfer(on: link)
@@ -259,6 +261,8 @@ extension Replica {
         }
         // The history taken over may end with an older configuration.
         installConfiguration(membership)
+        preparation.room = TreeRoom()
+        updateTreeLimit()
         if role != .looking {
             database.caughtUp()
             reportUnknownACLs()

@@ -20,6 +20,8 @@ struct SnapshotProgress {
     fileprivate var isPostponed = false
     /// The start of the current snapshot, in monotonic milliseconds.
     fileprivate var startedAt: Int64 = 0
+    /// The bytes that the log has taken since the last slice.
+    fileprivate var loggedSize = 0
 
     init(settings: ReplicaSettings, seed: UInt64) {
         self.random = SeededGenerator(seed: seed)
@@ -37,6 +39,7 @@ struct SnapshotProgress {
     /// Returns true when a snapshot is due.
     mutating func logged(_ entries: [LogEntry]) -> Bool {
         let size = entries.reduce(0) { $0 + Int64($1.bytes.count) + 13 }
+        if cursor != nil { loggedSize += Int(size) }
         schedule.logged(recordCount: entries.count, byteCount: size)
         guard schedule.isDue else { return false }
         schedule.restart(using: &random)
@@ -59,9 +62,9 @@ extension Replica {
     func beginSnapshot() {
         disk.rollLog()
         guard snapshots.cursor == nil else { return }
-        snapshots.isPostponed = !transfers.isEmpty
+        snapshots.isPostponed = isTransferring
         // A snapshot for an administrator goes to the disk, too.
-        guard !snapshots.isPostponed, !tree.isFrozen else { return }
+        guard !snapshots.isPostponed, !tree.isFrozen || !transfers.isEmpty else { return }
         let cursor = tree.startSnapshot()
         var header = JuteWriter(capacity: 1024)
         header.writeSnapshotSessions(sessions.sorted)
@@ -74,11 +77,19 @@ extension Replica {
         snapshots.startedAt = now.monotonicMilliseconds
     }
 
+    /// The approximate size of the next snapshot, in bytes.
+    package var snapshotSize: Int64 { database.snapshotSize }
+
     /// Begins a snapshot for the driver, if this server is up to date.
     package func snapshotWanted(_ now: Moment) {
         self.now = now
-        if isServing { beginSnapshot() }
+        if hasService { beginSnapshot() }
         settle()
+    }
+
+    /// Begins a snapshot so that logs can be purged, unless one is under way.
+    package func makeRoom(_ now: Moment) {
+        if snapshots.cursor == nil, !snapshots.isPostponed { snapshotWanted(now) }
     }
 
     /// Handles the end of a slice: the disk is ready for the next one.
@@ -101,13 +112,15 @@ extension Replica {
 
     func continueSnapshot() {
         // Slices of two kinds in turn would leave the driver no time to read its sockets.
-        guard transfers.isEmpty else { return }
+        guard transfers.isEmpty || !isTransferring else { return }
         if snapshots.isPostponed, hasService, !isReadOnly { beginSnapshot() }
         guard snapshots.isReady, let cursor = snapshots.cursor else { return }
         snapshots.isReady = false
         // Enough for most trees; the buffer grows for others.
         var slice = JuteWriter(capacity: 16 << 10)
-        switch cursor.next(limitBytes: Replica.sliceBytes, into: &slice) {
+        // No log can be purged before the end, so the snapshot keeps up with the log.
+        let extra = min(exchange(&snapshots.loggedSize, with: 0), 4 * Replica.sliceBytes)
+        switch cursor.next(limitBytes: Replica.sliceBytes + extra, into: &slice) {
         case .more: disk.writeSnapshot(slice.copyBytes())
         case .complete:
             slice.writeSnapshotEnd()

@@ -65,6 +65,9 @@ package final class Replica {
     var snapshots: SnapshotProgress
     /// The snapshots that are on their way to learners.
     var transfers: [SnapshotTransfer] = []
+    /// The unsent bytes of the links that take no more now.
+    var backlogs: [LinkID: Int] = [:]
+    var growth = TreeGrowth()
     var reaper: Reaper
     var nonces: NonceGenerator
     var statistics = ServerStatistics()

@@ -61,7 +61,7 @@ package protocol ReplicaDisk: AnyObject {
     /// Older log files that could bring back data missing from the snapshot are moved out of the
     /// way.
     func saveSnapshot(
-        _ zxid: Zxid, body: [UInt8], trailer: SnapshotTrailer
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer
     ) throws(StorageError)
 
     /// Returns the bytes of all snapshots and of all logs.

@@ -90,7 +90,11 @@ package struct ReplicaSettings: Sendable {
     /// The most bytes of log between two snapshots (`snapSizeLimitInKb`); 0 or less is no limit.
     package var snapshotLogSizeMax: Int64 = 4_294_967_296
     /// About so many bytes of a snapshot for a learner are made between two requests.
-    package var transferSliceBytes = Replica.sliceBytes
+    package var transferSliceBytes = SnapshotTransfer.sliceBytes
+    /// The memory of this server, which bounds its buffers.
+    package var memory = MemoryBudget(limit: nil)
+    /// Whether that memory also bounds the tree (`aviary.memoryLimitMb` is not 0).
+    package var limitsTree = true
     /// The most bytes of replies that the driver has not taken yet, over all connections.
     ///
     /// Beyond it, connections with much unsent output are closed.

@@ -28,7 +28,7 @@ struct PendingZnode {
 struct PendingChanges {
     private var znodes: [Path: PendingZnode] = [:]
     /// The paths that each transaction changed, in the order of the proposals.
-    private var order: [(zxid: Zxid, path: Path)] = []
+    private var order: [(zxid: Zxid, path: Path, growth: Int)] = []
     private var orderStart = 0
     /// The ephemerals that pending transactions have tried to create, by their owner.
     ///
@@ -45,6 +45,9 @@ struct PendingChanges {
     private var orderCountBeforeMulti = 0
     /// The digest of the tree after all proposed transactions.
     private(set) var digest: UInt64 = 0
+
+    /// The bytes by which these transactions let the tree grow.
+    private(set) var growth = 0
 
     /// Whether all proposed transactions have been applied.
     var isEmpty: Bool { znodes.isEmpty }
@@ -74,7 +77,7 @@ struct PendingChanges {
         }
         var all = Set(applied.filter { znodes[$0]?.exists ?? true })
         guard all.count < count else { return all.sorted() }
-        for (_, path) in order[max(orderStart, families.end)...] {
+        for (_, path, _) in order[max(orderStart, families.end)...] {
             families.children[path.parent, default: []].insert(path)
         }
         families.end = order.count
@@ -93,19 +96,22 @@ struct PendingChanges {
     }
 
     /// Records the state of the znode at `path` after the transaction `zxid`.
-    mutating func update(_ path: Path, to znode: PendingZnode, zxid: Zxid) {
+    mutating func update(_ path: Path, to znode: PendingZnode, zxid: Zxid, growth: Int = 0) {
         undo?.append((path, znodes[path]))
         var updated = znode
         updated.zxid = zxid
         updated.digest = znode.exists ? znode.content.withStat(znode.stat) : 0
         digest = digest &- znode.digest &+ updated.digest
         znodes[path] = updated
-        order.append((zxid, path))
+        order.append((zxid, path, growth))
+        self.growth += growth
         let owner = znode.stat.ephemeralOwner
         guard owner != 0, znode.stat.czxid == zxid else { return }
         births[owner, default: []].append(path)
         birthOwners.append((zxid, owner))
     }
+
+    var isInMulti: Bool { undo != nil }
 
     /// Starts a multi, whose changes can be undone.
     mutating func beginMulti() {
@@ -122,6 +128,7 @@ struct PendingChanges {
         if succeeded { return }
         for change in changes.reversed() { znodes[change.path] = change.before }
         digest = digestBeforeMulti
+        for change in order[orderCountBeforeMulti...] { growth -= change.growth }
         order.removeSubrange(orderCountBeforeMulti...)
     }
 
@@ -130,6 +137,7 @@ struct PendingChanges {
         while orderStart < order.count, order[orderStart].zxid <= zxid {
             let path = order[orderStart].path
             if let pending = znodes[path], pending.zxid <= zxid { znodes[path] = nil }
+            growth -= order[orderStart].growth
             orderStart += 1
         }
         while let (born, owner) = birthOwners.first, born <= zxid {
@@ -138,6 +146,7 @@ struct PendingChanges {
             if births[owner]?.isEmpty == true { births[owner] = nil }
         }
         if orderStart == order.count {
+            if znodes.capacity > 10_000 { znodes = [:] }
             order.removeAll(keepingCapacity: order.count < 10_000)
             orderStart = 0
         } else if orderStart > 4096 {

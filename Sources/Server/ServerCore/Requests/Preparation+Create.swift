@@ -37,6 +37,9 @@ extension Preparation {
                 isEphemeral: mode.isEphemeral, parentCVersion: parentCVersion,
                 timeToLive: request.type == .createTTL ? request.timeToLive : 0))
         try requireRoom(for: body)
+        // Curator creates the parents of its locks as empty containers.
+        let isLock = mode.isEphemeral || request.type == .createContainer && dataCount < 64
+        try checkMemory(of: path, growth: path.bytes.count + dataCount, isLock: isLock, context)
         let owner = owner(of: request.type, mode, context.session)
         let stat = StatPersisted(
             czxid: context.zxid, mzxid: context.zxid, ctime: context.time, mtime: context.time,
@@ -47,13 +50,11 @@ extension Preparation {
             parent.stat.pzxid = context.zxid
         }
         pending.update(parentPath, to: parent, zxid: context.zxid)
-        pending.update(
-            path,
-            to: PendingZnode(
-                exists: true, stat: stat,
-                content: ContentDigest(path: path, data: request.data), acl: acl, childCount: 0,
-                dataCount: dataCount, zxid: context.zxid, digest: 0),
-            zxid: context.zxid)
+        let znode = PendingZnode(
+            exists: true, stat: stat,
+            content: ContentDigest(path: path, data: request.data), acl: acl, childCount: 0,
+            dataCount: dataCount, zxid: context.zxid, digest: 0)
+        pending.update(path, to: znode, zxid: context.zxid, growth: znode.memorySize(at: path))
         return body
     }
 

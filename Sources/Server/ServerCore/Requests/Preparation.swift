@@ -22,6 +22,9 @@ struct Preparation {
     var bodySizeMax = Transaction.sizeMax
     /// The last quota that was exceeded, until the replica has logged it.
     var exceededQuota: ExceededQuota?
+    var room = TreeRoom()
+    /// The znode for which the last write was refused, until the replica has logged it.
+    var pathWithoutRoom: Path?
 
     /// The circumstances of one request.
     struct Context {
@@ -118,7 +121,7 @@ struct Preparation {
     ) {
         var gone = znode
         gone.exists = false
-        pending.update(path, to: gone, zxid: context.zxid)
+        pending.update(path, to: gone, zxid: context.zxid, growth: -znode.memorySize(at: path))
         removeChildren(1, of: parentPath, parent, context)
     }
 
@@ -153,12 +156,16 @@ struct Preparation {
         try requireRoom(for: .setData(path, data: data, version: 0))
         let dataCount = Int64(data?.count ?? 0)
         try checkQuota(of: path, bytes: dataCount - Int64(znode.dataCount), count: 0, context)
+        let growth = Int(dataCount) - znode.dataCount
         znode.dataCount = Int(dataCount)
         znode.stat.version = try next(znode.stat.version, expected: version)
+        try checkMemory(
+            of: path, growth: growth,
+            isLock: znode.isEphemeral && znode.dataCount <= TreeRoom.lockSizeMax, context)
         znode.stat.mzxid = context.zxid
         znode.stat.mtime = context.time
         znode.content = ContentDigest(path: path, data: data)
-        pending.update(path, to: znode, zxid: context.zxid)
+        pending.update(path, to: znode, zxid: context.zxid, growth: growth)
         return .setData(path, data: data, version: znode.stat.version)
     }
 
@@ -170,6 +177,8 @@ struct Preparation {
         var znode = try existing(path, context)
         try require(.admin, on: znode, context)
         znode.stat.aversion = try next(znode.stat.aversion, expected: version)
+        // A new list needs memory.
+        try checkMemory(of: path, growth: 1, isACL: true, context)
         znode.acl = fixed
         let body = TransactionBody.setACL(path, acl: fixed, version: znode.stat.aversion)
         try requireRoom(for: body)
@@ -226,6 +235,8 @@ struct Preparation {
         // An error takes 12 bytes, and every operation can become one.
         var room = bodySizeMax - 4 - 12 * operations.count
         var failed = false
+        let growthBefore = pending.growth
+        var firstWithoutRoom: Int?
         // The deletes of each `removeRecursive`, by its place. A failed multi has none of them.
         var removals: [Int: [TransactionBody]] = [:]
         for operation in operations {
@@ -241,11 +252,20 @@ struct Preparation {
                 let body = try prepare(operation, context)
                 room -= body.size
                 guard room >= 0 else { throw .badArguments }
+                if pathWithoutRoom != nil { firstWithoutRoom = firstWithoutRoom ?? bodies.count }
                 bodies.append(body)
             } catch {
                 failed = true
                 bodies.append(.error(error))
             }
+        }
+        if !failed, let first = firstWithoutRoom, pending.growth > growthBefore {
+            failed = true
+            for place in first..<bodies.count {
+                bodies[place] = .error(place == first ? .quotaExceeded : .runtimeInconsistency)
+            }
+        } else {
+            pathWithoutRoom = nil
         }
         pending.endMulti(succeeded: !failed)
         if failed || removals.isEmpty { return .multi(bodies) }

@@ -14,6 +14,7 @@ struct ServerReport {
     var settings: ReplicaSettings { server.settings }
     var role: ReplicaRole { server.role }
     var applicationSamples: [MetricSample] { server.applicationSamples }
+    var memorySamples: [MetricSample] { server.memorySamples }
     var isPrimary: Bool { server.isPrimary }
     var isReadOnly: Bool { server.isReadOnly }
     var membership: Membership { server.membership }

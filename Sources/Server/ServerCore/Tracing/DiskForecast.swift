@@ -10,6 +10,8 @@ package struct DiskSpace: Equatable, Sendable {
     package let freeBytes: Int64
     /// Whether snapshots go there.
     package let hasSnapshots: Bool
+    /// The bytes of the server's logs and snapshots there; nil while purging is off.
+    package var purgeableBytes: Int64?
 
     package init(name: String, path: String, freeBytes: Int64, hasSnapshots: Bool) {
         self.name = name
@@ -46,9 +48,11 @@ struct DiskForecast {
     /// `snapshotSize`: the size of the next snapshot; 0 if it goes to another disk. Returns a danger
     /// that is new.
     mutating func measured(
-        _ free: Int64, snapshotSize: Int64, _ now: Int64
+        _ free: Int64, purgeable: Int64 = 0, snapshotSize: Int64, _ now: Int64
     ) -> Danger? {
         freeBytes = free
+        // The server makes room by itself, down to one snapshot.
+        let free = min(free, .max / 2) + max(0, purgeable - snapshotSize)
         samples.append((now, free))
         while let first = samples.first, first.time < now - DiskForecast.hour {
             samples.removeFirst()

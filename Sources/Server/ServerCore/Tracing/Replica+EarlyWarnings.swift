@@ -136,7 +136,8 @@ extension Replica {
         for disk in disks {
             let size = disk.hasSnapshots ? database.snapshotSize : 0
             let danger = self.disks[disk.name, default: DiskForecast()].measured(
-                disk.freeBytes, snapshotSize: size, now.monotonicMilliseconds)
+                disk.freeBytes, purgeable: disk.purgeableBytes ?? 0, snapshotSize: size,
+                now.monotonicMilliseconds)
             guard let danger else { continue }
             log(.warning, disk.warning(danger))
         }
@@ -161,8 +162,10 @@ extension DiskSpace {
     fileprivate func warning(_ danger: DiskForecast.Danger) -> String {
         let free = "\(freeBytes >> 20) MiB are free at \(path) (\(name))"
         let end =
-            ". A server stops when its disk is full. Make room, or let the server delete old "
-            + "files: autopurge.purgeInterval=1"
+            ". A server stops when its disk is full. Make room, or "
+            + (purgeableBytes == nil
+                ? "let the server delete old files: autopurge.purgeInterval=1"
+                : "use a larger disk")
         switch danger {
         case .isNearlyFull:
             return "Only " + free

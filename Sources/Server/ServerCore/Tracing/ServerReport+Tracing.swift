@@ -31,6 +31,6 @@ extension ServerReport {
         }
         samples += warnings.supervisor?.samples(at: now.wallMilliseconds) ?? []
         samples += warnings.backup?.samples(at: now.wallMilliseconds) ?? []
-        return samples + doctorSamples
+        return samples + memorySamples + doctorSamples
     }
 }

@@ -51,6 +51,7 @@ extension Replica {
             ("acls", acls), ("answers", answerWarnings), ("certificates", warnings.certificates),
             ("counters", counterWarnings), ("disks", diskWarnings),
             ("files", warnings.fileProblems.map { StandingWarning($0) }),
+            ("memory", memoryWarnings),
             ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
         ]
     }

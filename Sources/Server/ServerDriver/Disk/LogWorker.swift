@@ -32,6 +32,7 @@ final class LogWorker: @unchecked Sendable {
 
     private let lock = ConditionLock(value: State.idle)
     private let pool: NIOThreadPool
+    private let queueSizeMax: Int
     private var log: TransactionLog
     private var waiting = LogBatch()
     private var writing = LogBatch()
@@ -60,11 +61,12 @@ final class LogWorker: @unchecked Sendable {
     ///
     /// `report` is called on the worker's thread, with the generation of the entries.
     init(
-        _ log: consuming TransactionLog, pool: NIOThreadPool,
+        _ log: consuming TransactionLog, pool: NIOThreadPool, queueSizeMax: Int = .max,
         report: @escaping @Sendable (Int, Result<LogSync, StorageError>) -> Void
     ) {
         self.log = log
         self.pool = pool
+        self.queueSizeMax = queueSizeMax
         self.report = report
     }
 
@@ -73,7 +75,14 @@ final class LogWorker: @unchecked Sendable {
     /// If `isHeld` is true and the thread is idle, they wait for `writeHere` or `release`.
     func append(_ entries: [LogEntry], isHeld: Bool = false) {
         lock.lock()
-        for entry in entries { waiting.append(entry) }
+        for entry in entries {
+            if waiting.byteCount > queueSizeMax {
+                // The other disks can be a quorum, so nothing else slows the writers down for this one.
+                start()
+                lock.lock(whenValue: .idle)
+            }
+            waiting.append(entry)
+        }
         guard isHeld, !isBusy else { return start() }
         self.isHeld = true
         lock.unlock(withValue: .idle)

@@ -34,6 +34,8 @@ final class ServerDisk: ReplicaDisk {
 
     /// Whether this thread writes the next entries itself.
     var loneWrites = LoneWrites()
+    /// Purges by free space; nil while purging is off.
+    var keeper: SpaceKeeper?
 
     /// Queues entries.
     ///
@@ -42,6 +44,7 @@ final class ServerDisk: ReplicaDisk {
     func append(_ entries: [LogEntry]) {
         let isLone = entries.count == 1 && loneWrites.areExpected
         log.append(entries, isHeld: isLone || loneWrites.hasOthers)
+        keeper?.logged(entries)
     }
 
     /// Writes the entries for which no other thread was woken; nil if there are none.
@@ -118,6 +121,7 @@ final class ServerDisk: ReplicaDisk {
 
     func rollLog() {
         log.roll()
+        keeper?.rolled()
         // If a later measurement takes too long, its caller gets these sizes.
         _ = sizes(waits: false)
     }
@@ -126,23 +130,18 @@ final class ServerDisk: ReplicaDisk {
     func writeSnapshot(_ chunk: [UInt8]) { snapshots.append(chunk) }
     func finishSnapshot(_ trailer: SnapshotTrailer) {
         snapshots.finish(trailer, after: log.lastRoll)
+        keeper?.check()
     }
     func abandonSnapshot() { snapshots.abandon() }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: [UInt8], trailer: SnapshotTrailer
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer
     ) throws(StorageError) {
+        // The new tree can be larger than the one for which there is room.
+        keeper?.check()
         try settle()
         let place = try placeOfNewHistory()
-        var writer = try SnapshotFileWriter(
-            zxid, in: place.snapshots, of: fileSystem, compression: compression)
-        do throws(StorageError) {
-            try writer.append(body)
-        } catch {
-            writer.abandon()
-            throw error
-        }
-        let file = try writer.finish(trailer)
+        let file = try snapshots.write(zxid, body, trailer, in: place)
         guard let succession, place != directories else {
             return try directories.keepOnlySnapshot(
                 file, in: fileSystem, isNotingZxid: recovery.isNotingZxids)

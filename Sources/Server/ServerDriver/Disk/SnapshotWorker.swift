@@ -9,7 +9,7 @@ import Storage
 /// Its thread also purges old snapshots.
 ///
 /// The class is unchecked `Sendable`, because its variables are used only on the pool's single
-/// thread. The pool itself can be used on every thread.
+/// thread, or after `settle`. The pool itself can be used on every thread.
 final class SnapshotWorker: @unchecked Sendable {
     private let pool: NIOThreadPool
     private var directories: DataDirectories
@@ -73,6 +73,35 @@ final class SnapshotWorker: @unchecked Sendable {
             guard let whole = self.writer.take() else { return }
             _ = try whole.finish(trailer)
         }
+    }
+
+    /// Writes a whole snapshot and waits for it; the caller makes the next slices while the thread writes.
+    func write(
+        _ zxid: Zxid, _ body: some Sequence<[UInt8]>, _ trailer: SnapshotTrailer,
+        in place: DataDirectories
+    ) throws(StorageError) -> DataFile {
+        settle()
+        discard()
+        writer = try SnapshotFileWriter(
+            zxid, in: place.snapshots, of: fileSystem, compression: compression)
+        let room = DispatchSemaphore(value: 16)
+        let failure = NIOLockedValueBox<StorageError?>(nil)
+        for slice in body {
+            room.wait()
+            pool.submit { [self] _ in
+                do throws(StorageError) { try writer?.append(slice) } catch {
+                    discard()
+                    failure.withLockedValue { $0 = error }
+                }
+                room.signal()
+            }
+        }
+        settle()
+        if let error = failure.withLockedValue({ $0 }) { throw error }
+        guard let whole = writer.take() else {
+            preconditionFailure("only a failure ends the writer")
+        }
+        return try whole.finish(trailer)
     }
 
     func abandon() {

@@ -46,7 +46,10 @@ final class AdminResponder: HTTPResponder {
             let refusal =
                 authorize(request) ?? gate.value.refusalOfNextRestore(Clock.now())
                 ?? host.value.replica.refusalOfRestore
-            guard let refusal else { return HTTPBodyBound(sizeMax: AdminResponder.snapshotSizeMax) }
+            guard let refusal else {
+                return HTTPBodyBound(
+                    sizeMax: min(AdminResponder.snapshotSizeMax, host.value.replica.imageSizeMax))
+            }
             countRestore(refusal)
             return HTTPBodyBound(
                 sizeMax: 0, refusal: HTTPResponse(refusal, to: AdminCommand.restore.name))

@@ -7,8 +7,7 @@ import SystemCalls
 /// It comes from the container or the unit (`memory.max`, in older kernels
 /// `memory.limit_in_bytes`).
 ///
-/// Memory that depends on the behaviour of clients is limited to a part of it. The tree is not
-/// limited, but the server logs a warning before it reaches the limit.
+/// `MemoryBudget` divides it.
 enum MemoryLimit {
     /// The limit in bytes; nil if only the memory of the machine limits the process.
     static let bytes: Int64? = {
@@ -31,11 +30,21 @@ enum MemoryLimit {
 ///
 /// It warns again only after the use has dropped clearly in between.
 struct MemoryWatch {
-    static let interval = TimeAmount.seconds(5)
+    static let interval = TimeAmount.seconds(1)
     let limit: Int64
     private var hasSaid = false
+    /// The lowest use since the last `wantsTrim`.
+    private var lowest: Int64 = 0
 
     init(limit: Int64) { self.limit = limit }
+
+    /// Returns whether the allocator should give back what a burst has left.
+    mutating func wantsTrim(at bytes: Int64) -> Bool {
+        lowest = min(lowest, bytes)
+        guard bytes > limit / 2, bytes - lowest > limit / 16 else { return false }
+        lowest = bytes
+        return true
+    }
 
     /// Returns the warning for the current memory use, or nil.
     mutating func used(_ bytes: Int64) -> String? {
@@ -44,7 +53,6 @@ struct MemoryWatch {
         guard share >= limit * 85, !hasSaid else { return nil }
         hasSaid = true
         return "\(bytes >> 20) of \(limit >> 20) MB of memory are used. At the limit the kernel "
-            + "kills this server, and again after every restart. Raise the limit, or delete "
-            + "znodes"
+            + "kills this server. Raise the limit, or delete znodes"
     }
 }

@@ -104,10 +104,8 @@ extension RunningServer {
         if FileChange.nanoseconds(offer) != nil { note(next.loginChecksum, in: offer) }
         host.memberships?.entries = new.entries.map(\.escaped)
         host.tell { $0.reload(settings(), $1) }
-        if (old.purgeInterval, old.purgeRetainCount) != (new.purgeInterval, new.purgeRetainCount),
-            let disk = host.disk
-        {
-            schedulePurge(disk, host.loop)
+        if (old.purgeInterval, old.purgeRetainCount) != (new.purgeInterval, new.purgeRetainCount) {
+            schedulePurge(host)
         }
         let keys = Set((old.entries + new.entries).map(\.key)).sorted().filter { key in
             old.entries.last { $0.key == key }?.value != new.entries.last { $0.key == key }?.value

@@ -8,6 +8,11 @@ import ServerCore
 // Converts the configuration files to the settings of a replica.
 
 extension RunningServer {
+    var memory: MemoryBudget {
+        let own = files.configuration.memoryLimit ?? 0
+        return MemoryBudget(limit: own > 0 ? own : MemoryLimit.bytes.map { Int($0) })
+    }
+
     func settings() -> ReplicaSettings {
         let configuration = present.configuration
         let isAlone = configuration.isStandalone
@@ -39,10 +44,12 @@ extension RunningServer {
         settings.tracing.slowMilliseconds = configuration.slowRequestMilliseconds
         settings.tracing.exportsSpans = configuration.spanCollector != nil
         settings.tracing.warnsAhead = true
-        settings.outputMaxOfAll = MemoryLimit.share(8, most: settings.outputMaxOfAll)
+        settings.outputMaxOfAll = memory.share(8, most: settings.outputMaxOfAll)
         settings.slowSyncMilliseconds = configuration.slowSyncMilliseconds
         settings.limits = configuration.limits
         settings.shares = ShareSettings()
+        settings.shares.wideWindow = memory.share(128, most: settings.shares.wideWindow)
+        (settings.memory, settings.limitsTree) = (memory, configuration.memoryLimit != 0)
         settings.hasKeeperExtensions = configuration.hasKeeperExtensions
         settings.zone = configuration.zone
         settings.advertisedAddresses = configuration.advertisedAddresses
@@ -72,7 +79,11 @@ extension RunningServer {
             connectTimeout: Int64(configuration.connectTimeout),
             reconfigEnabled: configuration.reconfigEnabled,
             packetSizeMax: configuration.packetSizeMax,
-            committedLogCountMax: configuration.committedLogCountMax)
+            committedLogCountMax: configuration.committedLogCountMax,
+            committedLogSizeMax: memory.recent)
+        settings.snapshotPartSize = 32 << 10
+        settings.pendingSizeMax = memory.pendingHistory
+        settings.memoryLimit = configuration.memoryLimit == 0 ? nil : memory.limit
         settings.ensemble = configuration.ensemble.map { ByteString($0) }
         settings.founding = identity?.founding
         settings.verifiesPeers = configuration.verifiesPeers

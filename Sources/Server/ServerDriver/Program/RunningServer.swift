@@ -1,3 +1,4 @@
+import CAllocator
 import Certificates
 import Dispatch
 import NIOCore
@@ -160,7 +161,7 @@ final class RunningServer {
             }
             former = member
         }
-        schedulePurge(disk, loop)
+        schedulePurge(host)
         watchMemory(loop)
         if guest == nil { watchFiles(host) }
         administer(host)
@@ -184,7 +185,7 @@ final class RunningServer {
         let known = isNoting ? KnownZxids(beside: directories.snapshots, in: fileSystem) : nil
         let worker = LogWorker(
             TransactionLog(in: directories.logs, of: fileSystem, options: options, known: known),
-            pool: logPool
+            pool: logPool, queueSizeMax: memory.logQueue
         ) { generation, result in
             loop.execute { host.value.host?.logged(generation, result) }
         }
@@ -205,6 +206,7 @@ final class RunningServer {
         recovery.isTrustingEmpty = configuration.trustsEmptySnapshot
         recovery.isNotingZxids = isNoting
         recovery.recentCountMax = configuration.committedLogCountMax
+        recovery.recentSizeMax = configuration.isStandalone ? 0 : memory.recent
         let disk = ServerDisk(
             directories, in: fileSystem, recovery: recovery, compression: compression, log: worker,
             snapshots: snapshots, logReader: reader)
@@ -249,17 +251,22 @@ final class RunningServer {
         let serverLog = serverLog
         let watch = NIOLoopBoundBox(MemoryWatch(limit: limit), eventLoop: loop)
         loop.scheduleRepeatedTask(initialDelay: .zero, delay: MemoryWatch.interval) { _ in
-            guard let size = ProcessMetrics.residentSize,
-                let words = watch.value.used(size)
-            else { return }
-            serverLog.write(.warning, words)
+            guard let size = ProcessMetrics.residentSize else { return }
+            if watch.value.wantsTrim(at: size) { aviary_release_idle_memory() }
+            if let words = watch.value.used(size) { serverLog.write(.warning, words) }
         }
     }
 
-    func schedulePurge(_ disk: ServerDisk, _ loop: any EventLoop) {
+    func schedulePurge(_ host: ReplicaHost) {
+        guard let disk = host.disk else { return }
+        let loop = host.loop
+        disk.keeper = nil
         purging.take()?.cancel()
         let interval = present.configuration.purgeInterval
         guard interval > 0 else { return }
+        disk.keeper = SpaceKeeper(
+            of: host, DiskSpaces(directories, in: fileSystem).purge, pool: snapshotPool)
+        disk.keeper?.check()
         let bound = NIOLoopBound(disk, eventLoop: loop)
         let kept = present.configuration.purgeRetainCount
         let serverLog = serverLog

@@ -28,8 +28,11 @@ extension RunningServer {
         let disks = DiskSpaces(directories, in: fileSystem)
         let pool = snapshotPool
         loop.scheduleRepeatedTask(initialDelay: .zero, delay: .minutes(1)) { _ in
-            pool.submit { _ in
-                let spaces = disks.measure()
+            let keeper = bound.value.disk?.keeper
+            // Other programs can fill the disk, too.
+            keeper?.check()
+            pool.submit { [purges = keeper != nil] _ in
+                let spaces = disks.measure(purges: purges)
                 loop.execute { bound.value.tell { $0.measured(spaces, $1) } }
             }
         }
@@ -67,12 +70,22 @@ struct DiskSpaces: Sendable {
         self.fileSystem = fileSystem
     }
 
+    private var isShared: Bool {
+        FileStatus(directories.snapshots)?.device == FileStatus(directories.logs)?.device
+    }
+
+    var purge: SpacePurge { SpacePurge(directories, in: fileSystem, isOneDisk: isShared) }
+
     /// Returns the free space of each disk that can be examined.
-    func measure() -> [DiskSpace] {
+    func measure(purges: Bool = false) -> [DiskSpace] {
         let (data, log) = (directories.snapshots, directories.logs)
-        let isShared = FileStatus(data)?.device == FileStatus(log)?.device
         var disks = [space("dataDir", data, true)]
         if !isShared { disks.append(space("dataLogDir", log, false)) }
+        if purges {
+            let logs = purge.size(of: .log)
+            disks[disks.count - 1]?.purgeableBytes = logs
+            disks[0]?.purgeableBytes = purge.size(of: .snapshot) + (isShared ? logs : 0)
+        }
         return disks.compactMap(\.self)
     }
 

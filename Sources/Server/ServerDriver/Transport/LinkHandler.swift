@@ -57,7 +57,12 @@ final class LinkHandler: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) { host.perform() }
 
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        if context.channel.isWritable { host.replica.noteBacklog(0, of: link) }
+    }
+
     func channelInactive(context: ChannelHandlerContext) {
+        host.replica.noteBacklog(0, of: link)
         happened(.closed)
         host.tell {
             port == .election ? $0.electionClosed(link, $1) : $0.quorumClosed(link, $1)

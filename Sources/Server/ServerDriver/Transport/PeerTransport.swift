@@ -342,7 +342,14 @@ final class PeerTransport {
 
     /// Sends everything written since the last call, in one piece for each link.
     func flush() {
-        for link in unflushed { channels[link]?.flush() }
+        for link in unflushed {
+            guard let channel = channels[link] else { continue }
+            channel.flush()
+            if !channel.isWritable, channel.isActive {
+                let size = try? channel.syncOptions?.getOption(.bufferedWritableBytes)
+                host.replica.noteBacklog(size ?? 0, of: link)
+            }
+        }
         unflushed.removeAll(keepingCapacity: true)
         last = nil
     }

@@ -8,6 +8,8 @@ extension EnsembleSimulation {
         var quorum = QuorumSettings(
             myID: server.id, tickTime: EnsembleSimulation.tickTime, connectTimeout: 400)
         quorum.committedLogCountMax = 20
+        quorum.snapshotPartSize = seed % 3 == 0 || powerGoesAt != nil ? .max : 1
+        if seed % 9 >= 7, powerGoesAt == nil { quorum.pendingSizeMax = 500 }
         quorum.bootstrapPatience = 300
         (quorum.verifiesPeers, quorum.token) = (admin != nil, UInt64(now))
         quorum.snapshotSizeFactor = seed % 4 == 0 ? 0.33 : 0

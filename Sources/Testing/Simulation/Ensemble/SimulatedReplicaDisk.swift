@@ -320,7 +320,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: [UInt8], trailer: SnapshotTrailer
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer
     ) throws(StorageError) {
         try flush()
         fileSystem.activity = .saving
@@ -328,7 +328,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         log.reset()
         durable = min(durable, zxid)
         var writer = try SnapshotFileWriter(zxid, in: directories.snapshots, of: fileSystem)
-        try writer.append(body)
+        for slice in body { try writer.append(slice) }
         let file = try writer.finish(trailer)
         try directories.keepOnlySnapshot(file, in: fileSystem, isNotingZxid: isNotingZxids)
         durable = zxid
