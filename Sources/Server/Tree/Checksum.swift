@@ -12,6 +12,8 @@ struct Checksum {
     ///
     /// A znode stores it to continue from there.
     private(set) var state: UInt32
+    /// A copy, because each use of a global first checks that it exists.
+    private let tables = sharedTables
 
     init() { self.state = .max }
 
@@ -24,9 +26,12 @@ struct Checksum {
     /// The bytes of one of four lanes.
     fileprivate static let laneLength = 256
 
+    /// The fewest bytes that `crc32_fold` takes.
+    private static let foldedMin = 64
+
     /// Adds `bytes`.
     mutating func update(_ bytes: RawSpan) {
-        let folded = bytes.byteCount >= Checksum.laneLength ? fold(bytes) : 0
+        let folded = bytes.byteCount >= Checksum.foldedMin ? fold(bytes) : 0
         updateByTables(bytes, from: folded)
     }
 
@@ -129,7 +134,7 @@ struct Checksum {
     }
 }
 
-private let tables = ChecksumTables()
+private let sharedTables = ChecksumTables()
 
 /// Tables of 256 entries.
 ///

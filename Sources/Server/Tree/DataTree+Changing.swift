@@ -39,7 +39,8 @@ extension DataTree {
     /// Returns nil if no index is free, which happens after 2^31 znodes.
     @discardableResult
     func addZnode(
-        _ path: RawSpan, parent: ZnodeIndex, data: RawSpan?, aclSlot: Int32, stat: StatPersisted
+        _ path: RawSpan, parent: ZnodeIndex, data: RawSpan?, aclSlot: Int32, stat: StatPersisted,
+        checksumPrefix: UInt32? = nil
     ) -> ZnodeIndex? {
         guard let index = slab.allocate(path: path, data: data, stat: stat) else {
             acls.release(aclSlot)
@@ -57,7 +58,7 @@ extension DataTree {
         if !frozen.isEmpty { for znodes in frozen { znodes.skip(index) } }
         table.insert(index, tag: hash(path))
         contentSize += slab.contentSize(of: index)
-        slab[index].checksumPrefix = slab.checksumPrefix(of: index)
+        slab[index].checksumPrefix = checksumPrefix ?? slab.checksumPrefix(of: index)
         digest &+= digest(of: index)
         if !keepsData { dropData(of: index) }
         if slab[parent].childCount % DataTree.childCountStep == 0 { noteNewChildren(of: parent) }

@@ -49,12 +49,18 @@ extension DataTree {
             replaceData(of: .root, with: data, stat: stat)
             return
         }
+        let tag = hash(path)
+        table.prefetch(tag: tag)
+        let prefix = TreeDigest.checksumPrefix(path: path, data: data)
         guard let parent = findParent(of: path) else {
             throw .missingParent(Path(Array(copying: path)))
         }
-        guard find(path) == nil else { throw .duplicate(Path(Array(copying: path))) }
+        guard table.find(path, tag: tag, in: slab) == nil else {
+            throw .duplicate(Path(Array(copying: path)))
+        }
         addZnode(
-            path, parent: parent, data: data, aclSlot: acls.retain(index: aclIndex), stat: stat)
+            path, parent: parent, data: data, aclSlot: acls.retain(index: aclIndex), stat: stat,
+            checksumPrefix: prefix)
     }
 
     /// Adds a znode from a snapshot; the root has the empty path.

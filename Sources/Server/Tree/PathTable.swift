@@ -8,6 +8,7 @@
 // shrinks.
 
 import AviaryJute
+internal import CAllocator
 
 /// A keyed hash of bytes.
 ///
@@ -130,6 +131,14 @@ struct PathTable: ~Copyable {
 
     @inline(__always)
     private static func tag(_ slot: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: slot >> 32) }
+
+    /// Begins to load the slots that `find` will read; in a large table, that takes most of its time.
+    @inline(__always)
+    func prefetch(tag: UInt32) {
+        unsafe aviary_prefetch(state.pointee.slots + (Int(tag) & state.pointee.mask))
+        guard let old = unsafe state.pointee.old else { return }
+        unsafe aviary_prefetch(old + (Int(tag) & state.pointee.oldMask))
+    }
 
     /// Returns the znode at `path`; `tag` is the hash of the path.
     func find(_ path: RawSpan, tag: UInt32, in slab: borrowing ZnodeSlab) -> ZnodeIndex? {

@@ -4,4 +4,7 @@
 /// Lets the allocator give its free pages back to the system, if it does not do so by itself.
 void aviary_release_idle_memory(void);
 
+/// Begins to load memory into the processor's cache.
+static inline void aviary_prefetch(const void *address) { __builtin_prefetch(address, 1); }
+
 #endif
