@@ -55,7 +55,7 @@ final class LinkHandler: ChannelInboundHandler {
         }
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { host.perform() }
+    func channelReadComplete(context: ChannelHandlerContext) { host.performAfterReads() }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         if context.channel.isWritable { host.replica.noteBacklog(0, of: link) }

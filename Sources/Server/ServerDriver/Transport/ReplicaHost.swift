@@ -223,6 +223,13 @@ final class ReplicaHost {
         for thread in threads { thread.flush() }
     }
 
+    /// Performs the effects when the loop has read all ready sockets, so that packets share their writes.
+    func performAfterReads() {
+        guard !isPerforming, !isStopped else { return }
+        isTurnComing = true
+        ownSockets.beginReads()
+    }
+
     /// Performs the effects of a client's requests together with those of the next clients.
     ///
     /// Replies that leave in a row cost less: a client that has just got one is still awake.
