@@ -30,6 +30,7 @@ extension Doctor {
             case .certificates: warning.isError ? "certificate-ended" : "certificate-ending"
             case .files: "files-damaged"
             case .acls: "acl-unknown"
+            case .pod: "pod-warning"
             case .memory: warning.isError ? "memory-full" : "memory-filling"
             }
         return Finding(
@@ -39,6 +40,8 @@ extension Doctor {
 
     private func remedy(of kind: EarlyWarning, _ ids: [Int]) -> Message {
         switch kind {
+        case .pod:
+            return byHand("read the events: kubectl events --for statefulset/\(facts.ensemble)")
         case .answers: return byHand("store less in the znode, or spread its children over several")
         case .watches: return byHand("let fewer clients watch the znode, or store less in it")
         case .disks:

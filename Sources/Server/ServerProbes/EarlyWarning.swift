@@ -1,6 +1,6 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
-    case answers, watches, disks, counters, certificates, files, acls, tree, memory
+    case answers, watches, disks, counters, certificates, files, acls, tree, memory, pod
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -14,6 +14,7 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
         case .certificates: "a certificate expires within 30 days, or has expired"
         case .files: "the last start found damaged or missing data files"
         case .memory: "the tree is near the memory limit, where the leader refuses to let it grow"
+        case .pod: "the pod cannot do all its work"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"
         }

@@ -121,6 +121,7 @@ struct DoctorTests {
         .server("server-silent") { $0.mode = nil },
         .server("server-behind") { $0.lag = 100_000 },
         .server("trouble-ahead") { $0.earlyWarnings = ["watches": 1] },
+        .server("pod-warning") { $0.warnings = [ServerWarning(.pod, "a roll waits")] },
         .server("memory-filling") { $0.warnings = [ServerWarning(.memory, "/a")] },
         .server("memory-full") { $0.warnings = [ServerWarning(.memory, "/a", isError: true)] },
         .server("counter-ending") { $0.warnings = [ServerWarning(.counters, "/a")] },

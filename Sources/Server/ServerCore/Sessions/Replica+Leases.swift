@@ -136,3 +136,20 @@ extension Replica {
             || connection.predecessorEnd > lastZxid
     }
 }
+
+extension Replica {
+    /// Gives the clients of a learner that is about to stop more time to reach another server, once.
+    ///
+    /// A later expiry never makes a second holder of a lock.
+    package func prolongSessions(by milliseconds: Int32, _ now: Moment) {
+        self.now = now
+        for connection in clients.sorted
+        where connection.state == .established && !connection.isLocal {
+            peer?.touch(
+                connection.session,
+                timeout: Int32(clamping: Int(connection.timeout) + Int(milliseconds)))
+        }
+        peer?.reportTouches()
+        settle()
+    }
+}

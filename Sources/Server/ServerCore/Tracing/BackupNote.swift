@@ -6,10 +6,10 @@ package struct BackupNote: Equatable, Sendable {
     package static let fileName = "aviary-backup"
 
     /// Up to when the backup has everything, in milliseconds since 1970.
-    private let complete: Int64
+    package var complete: Int64
     /// The time of the last trial restore; 0 before the first one.
-    private let tried: Int64
-    private let hasPassed: Bool
+    package var tried: Int64
+    package var hasPassed: Bool
 
     package init(complete: Int64, tried: Int64, hasPassed: Bool) {
         (self.complete, self.tried, self.hasPassed) = (complete, tried, hasPassed)

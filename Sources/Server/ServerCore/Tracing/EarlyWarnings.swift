@@ -43,6 +43,8 @@ struct EarlyWarnings {
     var znodesWithoutACL: [Path] = []
     /// The certificates in use that expire soon, or have expired.
     var certificates: [StandingWarning] = []
+    /// What the program around the server has found; nil outside a pod.
+    var pod: [StandingWarning]?
     /// The earliest end of a certificate that the server needs, in seconds since 1970.
     var certificateEnd: Int64?
     var backup: BackupNote?

@@ -53,7 +53,7 @@ extension Replica {
             ("files", warnings.fileProblems.map { StandingWarning($0) }),
             ("memory", memoryWarnings),
             ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
-        ]
+        ] + (warnings.pod.map { [(kind: "pod", all: $0)] } ?? [])
     }
 
     /// The sentences of the warnings, such as `zk_answers_finding_1  warning: /a has …`.
@@ -142,6 +142,9 @@ extension Replica {
                     + "znode, and create it again")
         }
     }
+
+    /// Takes the warnings of the pod in which this server runs.
+    package func examined(pod: [String]) { warnings.pod = pod.map { StandingWarning($0) } }
 
     // MARK: Certificates
 

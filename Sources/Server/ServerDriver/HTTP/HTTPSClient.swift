@@ -26,7 +26,7 @@ package struct HTTPSClient: Sendable {
     package func send(
         _ method: String, _ path: String, headers: [(String, String)], body: String = "",
         seconds: Int, receive: (@Sendable ([UInt8]) -> Void)? = nil
-    ) async throws -> (status: Int, body: String) {
+    ) async throws -> (status: Int, body: String, retryAfter: Int?) {
         var dial = Dial(host: host, port: port, milliseconds: 1000 * seconds)
         dial.useTLS(context)
         var fetch = HTTPFetch(dial, method: method, path: path)
@@ -34,6 +34,17 @@ package struct HTTPSClient: Sendable {
         fetch.receive = receive
         if receive != nil { fetch.sizeMax = .max }
         let response = try await fetch.send(on: HTTPSClient.group.next()).get()
-        return (response.status, response.text)
+        return (
+            response.status, response.text,
+            response.headers.first(name: "Retry-After").flatMap { Int($0) }
+        )
+    }
+
+    /// Returns a small file that a host serves without TLS; nil after any failure.
+    package static func plainText(_ path: String, host: String, port: Int) async -> String? {
+        var fetch = HTTPFetch(Dial(host: host, port: port, milliseconds: 3000), path: path)
+        fetch.sizeMax = 4096
+        let response = try? await fetch.send(on: group.next()).get()
+        return response?.status == 200 ? response?.text : nil
     }
 }

@@ -67,6 +67,14 @@ package final class ServerControl: Sendable {
         ask { $0.links?.addresses.use(nil, for: name) }
     }
 
+    /// Gives the sessions of the server's clients more time, once.
+    package func prolongSessions(by milliseconds: Int32) {
+        ask { host in host.tell { $0.prolongSessions(by: milliseconds, $1) } }
+    }
+
+    /// Replaces the warnings that the server shows for its pod.
+    package func warn(_ texts: [String]) { ask { $0.replica.examined(pod: texts) } }
+
     /// Gives the server the live keys of a zoo.cfg; `done` gets the reason if it refuses them.
     package func reload(_ text: String, done: @escaping @Sendable (String?) -> Void) {
         ask { done($0.reload(text)) }
