@@ -255,8 +255,8 @@ let package = Package(
             "Operations/Backups",
             [
                 "AviaryJute", "AviaryRecords", "Configuration", "DataHistory", "Ensembles",
-                "Formats", "Messages", "ServerDriver", "ServerHosts", "ServerProbes", "SpecImport",
-                "Specs", "Storage", "SystemCalls",
+                "Formats", "Messages", "ServerCore", "ServerDriver", "ServerHosts", "ServerProbes",
+                "SpecImport", "Specs", "Storage", "SystemCalls",
             ]),
         // Subtrees as files: export, comparison and import; and the changes of a subtree
         module(
@@ -278,7 +278,8 @@ let package = Package(
             "Operations/Kubernetes",
             [
                 "AviaryClient", "AviaryRecords", "Certificates", "Configuration", "ContainerImage",
-                "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Formats", "Messages",
+                "DataHistory", "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Formats",
+                "Messages",
                 "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
                 "ServerProbes", "Specs", "Storage", "SystemCalls",
             ]),

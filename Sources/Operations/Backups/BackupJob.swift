@@ -1,6 +1,7 @@
 internal import Ensembles
 internal import Formats
 package import Messages
+internal import ServerCore
 internal import ServerHosts
 internal import Storage
 internal import SystemCalls
@@ -24,6 +25,21 @@ package struct BackupJob {
     private let source: BackupSource
 
     package init(of source: BackupSource) { self.source = source }
+
+    /// Keeps a `BackupNote` in a file, from which others take the servers' metrics.
+    package mutating func report(to path: String) {
+        // A backup that has nothing is behind since its first start.
+        var note =
+            LauncherFile.firstLine(path).flatMap(BackupNote.init)
+            ?? BackupNote(complete: WallClock.milliseconds(), tried: 0, hasPassed: true)
+        report = { status, delivered in
+            note.complete = delivered ?? note.complete
+            if let trial = status.trial {
+                (note.tried, note.hasPassed) = (trial.time, trial.problem == nil)
+            }
+            LauncherFile.writeNote(note.text, to: path, POSIXFileSystem())
+        }
+    }
 
     /// Runs until `isOver`, which waits for some time, returns true.
     ///

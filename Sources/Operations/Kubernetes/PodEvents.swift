@@ -6,13 +6,12 @@ import SystemCalls
 
 /// Tells what a pod does, in its log and as events of the StatefulSet.
 final class PodEvents {
-    /// The seconds before a wait or a warning is told again.
-    private static let repetitionSeconds = 300.0
 
     private let pod: Pod
     private let api: KubernetesAPI
     private let watch: ClusterWatch
     private let log: ServerLog
+    /// Until when each text is not told again.
     private var told: [String: Double] = [:]
     /// The request of the last event; the next one waits for it, so that they keep their order.
     private var sending: Task<Void, Never>?
@@ -29,11 +28,11 @@ final class PodEvents {
     }
 
     /// Tells a state that lasts, unless it was told a short time ago.
-    func state(_ level: LogLevel, _ reason: String, _ text: String) {
+    func state(_ level: LogLevel, _ reason: String, _ text: String, every seconds: Double = 300) {
         let now = MonotonicClock.seconds()
-        told = told.filter { now - $0.value < PodEvents.repetitionSeconds }
+        told = told.filter { now < $0.value }
         guard told[text] == nil else { return }
-        told[text] = now
+        told[text] = now + seconds
         tell(level, reason, text)
     }
 

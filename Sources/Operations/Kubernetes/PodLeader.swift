@@ -31,6 +31,7 @@ final class PodLeader {
     /// Makes one pass of the reconciler if there is work; returns the milliseconds until the next one.
     func pass(_ duties: PodDuties) async -> Int? {
         if let obstacle = duties.obstacle { events.state(.warning, "Blocked", obstacle) }
+        if change == nil, await rename(duties) { return 1000 }
         guard let goal = duties.goal, !isHeld(duties), change != nil || duties.hasWork(for: goal)
         else {
             await rest()
@@ -51,6 +52,26 @@ final class PodLeader {
             await rest()
             return 1000
         }
+    }
+
+    /// Gives the members a new cluster domain when all pods have it; returns whether it has tried.
+    private func rename(_ duties: PodDuties) async -> Bool {
+        let old = duties.standing.members
+        guard let new = pod.renamed(old), duties.goal?.lines == old.lines,
+            duties.cluster.set?.isRolling == false,
+            synced(old).count == old.members.count
+        else { return false }
+        events.state(.info, "Changing", "The members get the clusterDomain \(pod.domain ?? "")")
+        _ = await session.reconfigure(.replaceAll(new), version: old.version)
+        await session.close()
+        return true
+    }
+
+    /// Asks the members, and returns those that are up to date.
+    func synced(_ members: Membership) -> Set<ServerID> {
+        PodRuntime(to: members, pod, context.api, context.watch, client: client).observe(
+            committed: members
+        ).synced
     }
 
     /// Ends a change and its session; a later pass, of any pod, goes on with it.
@@ -117,12 +138,9 @@ final class PodLeader {
 
     /// Lets another server lead; returns false if none can.
     func handOver(_ duties: PodDuties) async -> Bool {
-        guard duties.isManaged else { return false }
-        let members = duties.standing.members
-        let runtime = PodRuntime(to: members, pod, context.api, context.watch, client: client)
-        guard let id = duties.successor(among: runtime.observe(committed: members).synced) else {
-            return false
-        }
+        guard duties.isManaged, duties.hasOtherServers,
+            let id = duties.successor(among: synced(duties.standing.members))
+        else { return false }
         change = nil
         let heir = pod.name(of: id)
         switch await session.handOver(to: id, members: nil, version: -1) {

@@ -2,6 +2,7 @@ import AviaryRecords
 import Messages
 import Runtimes
 import ServerDriver
+import SystemCalls
 
 /// Does the duties of a pod beside its server, and ends the server.
 ///
@@ -12,6 +13,12 @@ final class PodManager {
     /// The seconds without a leader after which a pod reports its volume; after twice as many, the reason.
     private static let leaderlessSeconds = 3.0
     private static let handOverCountMax = 5
+    /// The extra time in which a client can find another server.
+    ///
+    /// kazoo first tries the addresses from when it connected, each for up to a session timeout.
+    private static let searchMilliseconds: Int32 = 30_000
+    /// The seconds without a leader after which there is no quorum left to protect.
+    private static let electionSeconds = 20.0
 
     private let context: PodContext
     private let leader: PodLeader
@@ -20,6 +27,11 @@ final class PodManager {
     private var leaderlessSince: Double?
     private var drainingSince: Double?
     private var handOverCount = 0
+    /// Why the terminating pod serves on.
+    private(set) var hold: PodHold?
+    /// Whether the pod exits whatever the others do from now on.
+    private var isReleased = false
+    private var hasHadLeader = false
     /// When the record may be written again.
     private var nextWrite = 0.0
     private var pod: Pod { context.pod }
@@ -36,12 +48,13 @@ final class PodManager {
             return 50
         }
         let duties = PodDuties(pod: pod, standing: standing, cluster: context.watch.state)
+        context.watch.resolve(standing.members)
         if isTerminating, await leave(duties) { return 200 }
         control.objection = drainingSince == nil ? duties.objection : "the pod ends"
         await keepRecord(duties)
         guard standing.isLeader else {
             await leader.rest()
-            return 200
+            return hold == nil ? 200 : 500
         }
         return await leader.pass(duties) ?? 200
     }
@@ -50,8 +63,13 @@ final class PodManager {
     private func leave(_ duties: PodDuties) async -> Bool {
         guard !duties.awaitsRemoval else {
             drainingSince = nil
+            if duties.standing.hasLeader { context.ending.postpone() }
             context.events.state(
                 .info, "Leaving", "\(pod.name) goes on until it is no member any more")
+            return false
+        }
+        if holds(duties) {
+            drainingSince = nil
             return false
         }
         if duties.standing.isLeader, handOverCount < PodManager.handOverCountMax,
@@ -65,14 +83,44 @@ final class PodManager {
         let now = context.thread.now
         drainingSince = drainingSince ?? now
         if now - (drainingSince ?? now) >= PodManager.drainSeconds || !duties.hasOtherServers {
+            if duties.dnsCacheSeconds > 0 {
+                control.prolongSessions(by: PodManager.searchMilliseconds)
+                await context.thread.sleep(milliseconds: 200)
+            }
             control.stop()
         }
         return false
     }
 
+    /// Returns whether the terminating pod serves on; it asks until its last moment.
+    private func holds(_ duties: PodDuties) -> Bool {
+        let now = context.thread.now
+        let hasQuorum = hasHadLeader && now - (leaderlessSince ?? now) < PodManager.electionSeconds
+        if !duties.mayHold || !hasQuorum || !duties.cluster.isCurrent && hold == nil {
+            isReleased = true
+        }
+        let before = hold
+        hold =
+            isReleased
+            ? nil
+            : duties.hold(
+                synced: leader.synced(duties.standing.members), now: MonotonicClock.seconds())
+        guard let hold else { return false }
+        context.ending.postpone()
+        // During a hand-over, no server is up to date for a moment.
+        guard hold == before else { return true }
+        if case .names = hold {
+            context.events.state(.info, "Waiting", hold.text(about: pod, duties.cluster.set))
+        } else {
+            context.events.state(.warning, "Holding", hold.text(about: pod, duties.cluster.set))
+        }
+        return true
+    }
+
     private func keepRecord(_ duties: PodDuties) async {
         let (now, standing) = (context.thread.now, duties.standing)
         leaderlessSince = standing.hasLeader ? nil : leaderlessSince ?? now
+        hasHadLeader = hasHadLeader || standing.hasLeader
         let waited = now - (leaderlessSince ?? now)
         // A server with a leader has data, and its volume need not be read five times a second.
         guard

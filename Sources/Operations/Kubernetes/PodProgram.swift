@@ -21,6 +21,7 @@ struct PodContext {
     let volume: PodVolume
     let control: ServerControl
     let thread: OwnThread
+    let ending = PodEnding()
 }
 
 /// The first process of a pod: it decides how the server starts (`PodStart`), and runs it beside a
@@ -35,6 +36,7 @@ package final class PodProgram {
     private let certificates: PodCertificates?
     /// The last transaction of a copied volume; finding it reads the whole log.
     private var lastOfCopy: Zxid?
+    private var nextRestore = 0.0
     private var pod: Pod { context.pod }
 
     /// Creates the program; `arguments` are those of `aviary entrypoint`.
@@ -55,9 +57,9 @@ package final class PodProgram {
 
     /// Runs until the server ends, and returns its exit code; `show` gets the plan of its start.
     package func run(_ show: (ContainerPlan) -> Void) async throws -> Int32 {
-        let isTerminating = Atomic(false)
+        let ending = context.ending
         let signals = SignalSources.start([Signal.terminate, .interrupt].map(\.number)) { _ in
-            isTerminating.store(true, ordering: .relaxed)
+            ending.begin()
         }
         defer { for signal in signals { signal.cancel() } }
         context.control.objection = "it is starting"
@@ -65,8 +67,8 @@ package final class PodProgram {
         context.watch.followAddresses()
         return try await withTaskExecutorPreference(context.thread) {
             let isEnding = {
-                if self.isDeleted { isTerminating.store(true, ordering: .relaxed) }
-                return isTerminating.load(ordering: .relaxed)
+                if self.isDeleted { ending.begin() }
+                return ending.hasBegun
             }
             guard let (variables, credential) = try await admission(unless: isEnding) else {
                 return 0
@@ -81,7 +83,8 @@ package final class PodProgram {
                 identity: variables[PodProgram.identityName]
                     ?? ProcessEnvironment[PodProgram.identityName])
             let settings = PodSettings(context, arguments: arguments, variables: variables)
-            return try await serve(plan, manager, settings, isEnding)
+            let upkeep = PodUpkeep(context, credential: credential.authentication)
+            return try await serve(plan, manager, settings, upkeep, isEnding)
         }
     }
 
@@ -96,7 +99,7 @@ package final class PodProgram {
     }
 
     private func serve(
-        _ plan: ContainerPlan, _ manager: PodManager, _ settings: PodSettings?,
+        _ plan: ContainerPlan, _ manager: PodManager, _ settings: PodSettings?, _ upkeep: PodUpkeep,
         _ isEnding: () -> Bool
     ) async throws -> Int32 {
         guard case .serve(let path) = plan.action else { return 0 }
@@ -106,8 +109,11 @@ package final class PodProgram {
             result.withLock { $0 = code }
         }
         while true {
-            if let code = result.withLock({ $0 }) { return try code.get() }
-            await certificates?.pass()
+            let code = result.withLock { $0 }
+            // A replace that empties the Secrets often restarts the pods too.
+            await certificates?.pass(isLast: code != nil)
+            await upkeep.pass(manager.hold, isLast: code != nil)
+            if let code { return try code.get() }
             settings?.pass()
             await context.thread.sleep(milliseconds: await manager.pass(isTerminating: isEnding()))
         }
@@ -141,7 +147,8 @@ package final class PodProgram {
                     var text = mounted
                     if text == nil { text = try await pod.credential(context.api) }
                     let credential = OperatorCredential(authentication: text ?? "")
-                    try await certificates?.prepare()
+                    context.watch.resolve(volume.members ?? members)
+                    try await certificates?.prepare(among: volume.members ?? members)
                     if !volume.hasData { try describing { try context.volume.forgetMembers() } }
                     return (variables(members, identity, isFounder, credential), credential)
                 }
@@ -188,6 +195,11 @@ package final class PodProgram {
             guard isFounded else { return }
             context.events.step(
                 "Founded", "Founded an ensemble of \(pod.names(of: members.members.map(\.id)))")
+        case .restore(let source, let moment):
+            guard context.thread.now >= nextRestore else { return }
+            defer { nextRestore = context.thread.now + 15 }
+            try await PodRestore(context, from: source, to: moment).perform(
+                replacing: cluster.record)
         case .adopt(let members):
             try await context.api.updateRecord(of: pod) { $0.members = $0.members ?? members }
         case .switchHistory:
@@ -195,6 +207,7 @@ package final class PodProgram {
             let folder = try describing {
                 try context.volume.switchHistory(to: identity, of: pod.id)
             }
+            guard volume.hasData else { return }
             context.events.step(
                 "Recovered", "\(pod.name) has moved its old data to the folder \(folder)")
         }

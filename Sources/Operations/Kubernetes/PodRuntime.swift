@@ -86,6 +86,8 @@ final class PodRuntime: ServerRuntime, EnsembleStore {
             // A recovery may have replaced this history meanwhile.
             guard record.members != nil, record.identity == identity else { return }
             (record.members, record.founders, record.isManaged) = (committed, [], true)
+            // All pods have left their old data. Volumes that are restored later must not be put aside.
+            if committed.lines == goal.lines { record.isRecovered = false }
         }
     }
 }

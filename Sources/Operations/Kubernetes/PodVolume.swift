@@ -1,6 +1,7 @@
 import AviaryRecords
 import Configuration
 import ContainerImage
+import ServerHosts
 import Storage
 import SystemCalls
 
@@ -90,6 +91,15 @@ struct PodVolume {
     func recovered(as identity: String) -> DataDirectories {
         let name = "/" + PodVolume.recoveredPrefix + identity
         return DataDirectories(data: directories.data + name, dataLog: directories.dataLog + name)
+    }
+
+    /// Removes the histories that were written, and never came into force.
+    func removeRecovered() throws {
+        for folder in folders {
+            for name in try names(in: folder) where name.hasPrefix(PodVolume.recoveredPrefix) {
+                try FileTree.remove("\(folder)/\(name)", in: fileSystem)
+            }
+        }
     }
 
     /// Moves data of another identity aside, and the recovered data of this one into its place.

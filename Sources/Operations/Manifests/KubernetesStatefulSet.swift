@@ -66,8 +66,8 @@ struct KubernetesStatefulSet {
             metadata:
               labels: \(labels)
             spec:
-              # A pod that is scaled away waits at most this long until it is no member any more.
-              terminationGracePeriodSeconds: 120
+              # A pod exits within seconds, unless the quorum needs it.
+              terminationGracePeriodSeconds: 86400
               serviceAccountName: \(name)
               enableServiceLinks: false
               securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: {type: RuntimeDefault}}

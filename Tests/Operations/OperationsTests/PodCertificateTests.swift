@@ -20,7 +20,9 @@ private func secret(_ keys: [String: String]) -> JSONValue {
 }
 
 @Test func `a pod's certificate has the names of the pod and of the services`() throws {
-    let hosts = try orders().server(CertificateAuthority(ensemble: "zk", now: now)).hosts
+    let hosts = try orders().server(
+        PodAuthorities(CertificateAuthority(ensemble: "zk", now: now)), among: nil
+    ).hosts
     let wanted = [
         "zk", "zk.shop", "zk.shop.svc", "zk.shop.svc.cluster.local", "all", "zk-1.all",
         "zk-1.all.shop.svc.cluster.local", "zk.example.com",
@@ -28,17 +30,32 @@ private func secret(_ keys: [String: String]) -> JSONValue {
     #expect(Set(wanted).subtracting(hosts) == [])
 }
 
-@Test func `pods make one CA, and later renew only the backup's certificate`() throws {
-    let first = try orders().missing(in: secret([:]), now: now)
+@Test func `pods store one CA, and later renew only the backup's certificate`() throws {
+    let own = try PodAuthorities(CertificateAuthority(ensemble: "zk", now: now))
+    let first = try orders().missing(in: secret([:]), own, now: now).compactMapValues { $0 }
     #expect(first.keys.sorted() == ["authority.pem", "backup.pem", "ca.pem"])
-    #expect(try orders().missing(in: secret(first), now: now + 59 * 86_400).isEmpty)
-    let later = try orders().missing(in: secret(first), now: now + 61 * 86_400)
+    #expect(try orders().missing(in: secret(first), own, now: now + 59 * 86_400).isEmpty)
+    let later = try orders().missing(in: secret(first), own, now: now + 61 * 86_400)
     #expect(later.keys.sorted() == ["backup.pem"])
 }
 
 @Test func `pods do not overwrite a CA that they cannot read`() throws {
-    let orders = try orders()
+    let pod = try orders().pod
     #expect(throws: (any Error).self) {
-        try orders.missing(in: secret(["authority.pem": "x"]), now: now)
+        try PodAuthorities(of: pod, secret(["authority.pem": "x"]).secretText)
     }
+}
+
+@Test func `pods in neighbouring phases of a replacement trust each other`() throws {
+    let first = try PodAuthorities(CertificateAuthority(ensemble: "zk", now: now))
+    var (before, after) = (first, first)
+    after.beginReplacement(by: try CertificateAuthority(ensemble: "zk", now: now))
+    while before != after {
+        #expect(before.trusted.contains(after.issuerOfServers.own.certificate))
+        #expect(after.trusted.contains(before.issuerOfServers.own.certificate))
+        #expect(try PodAuthorities(of: orders().pod) { after.keys[$0] ?? nil } == after)
+        before = after
+        after.beginNextPhase()
+    }
+    #expect(!after.share(first.trusted))
 }

@@ -129,3 +129,35 @@ func `only the volumes of the founding may begin the history`(token: String) thr
     let reason = try duties(0, of: 5, cluster(5, record)).leaderlessReason.plainText
     #expect(reason.hasSuffix("kubectl exec zk-4 -- aviary recover --plan"))
 }
+
+@Test func `a terminating pod serves on for the quorum, and for DNS`() throws {
+    let ids = (1...3).map { ServerID($0) }
+    var state = cluster(3, ClusterRecord())
+    var pods = Dictionary(uniqueKeysWithValues: ids.map { ($0, PodEndpoint(address: "a\($0)")) })
+    state.adopt(pods, at: 0)
+    func hold(_ ordinal: Int, _ synced: [ServerID], at now: Double = 1) throws -> PodHold? {
+        try duties(ordinal, of: 3, state).hold(synced: Set(synced), now: now)
+    }
+    #expect(try hold(2, ids) == nil)
+    #expect(try hold(2, [ids[1], ids[2]]) == .quorum(missing: [ids[0]]))
+    for id in ids.dropFirst() { state.pods?[id]?.isTerminating = true }
+    #expect(try hold(2, ids) == nil && hold(1, ids) == .quorum(missing: [ids[2]]))
+    #expect(try duties(1, of: 3, state).mayHold && !duties(0, of: 3, state).mayHold)
+    #expect(try !duties(1, of: 2, state).mayHold)
+    pods[ids[2]] = nil
+    state.adopt(pods, at: 5)
+    pods[ids[2]] = PodEndpoint(address: "new")
+    state.adopt(pods, at: 10)
+    #expect(try hold(1, ids, at: 44) == .names([ids[2]]) && hold(1, ids, at: 46) == nil)
+}
+
+@Test func `a restore never chooses among ensembles`() throws {
+    let listing = "9;a/2026-12-23T06-10-00.tar\n9;a/2026-12-23T06-20-00.tar\n1;notes.txt\n"
+    let found = try StoredBackups(listing: listing).candidates(for: nil, in: "s:b")
+    #expect(found.map(\.path) == ["a/2026-12-23T06-20-00.tar", "a/2026-12-23T06-10-00.tar"])
+    for other in ["", listing + "1;b/2026-12-24T00-00-00.tar"] {
+        #expect(throws: LauncherError.self) {
+            try StoredBackups(listing: other).candidates(for: nil, in: "s:b")
+        }
+    }
+}

@@ -116,6 +116,7 @@ struct BackupCommand: AsyncParsableCommand {
         (job.rotate, job.trial) = (rotate?.milliseconds, trial?.milliseconds)
         (job.isSingle, job.timeout) = (once, timeout ?? job.timeout)
         (job.directory, job.command) = (directory, command)
+        if let path = ProcessEnvironment["AVIARY_BACKUP_NOTE"], !once { job.report(to: path) }
         job.keep = keep.map { ($0.text, $0.milliseconds) }
         try await job.run(
             advise: { Program.note($0) }, say: { Program.note("aviary: " ++ $0) },

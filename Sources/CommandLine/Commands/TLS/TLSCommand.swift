@@ -78,7 +78,7 @@ struct TLSCommand: ParsableCommand {
         }
     }
 
-    struct ReplaceCA: ParsableCommand {
+    struct ReplaceCA: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "replace-ca", abstract: "Replace the CA, without a restart.",
             discussion: """
@@ -98,8 +98,11 @@ struct TLSCommand: ParsableCommand {
         @OptionGroup var options: Options
         @OptionGroup var wait: Wait
 
-        func run() throws {
-            try Program.run {
+        func run() async throws {
+            try await Program.run {
+                if let pod = Pod.current, options.ensemble.ownServer != nil {
+                    return try await replace(in: pod)
+                }
                 let folder = try options.find().folder
                 let keeper = CertificateKeeper(folder) { Program.note($0) }
                 if finish, try folder.loadAuthority()?.phase == .single {
@@ -112,6 +115,22 @@ struct TLSCommand: ParsableCommand {
                 try keeper.settle(seconds: wait.timeout)
                 try show(folder, options.output)
             }
+        }
+
+        private func replace(in pod: Pod) async throws {
+            guard !ifAllRenewed else {
+                throw LauncherError(
+                    .misused, "pods keep no list of certificates, so --if-all-renewed cannot tell")
+            }
+            let isOpen = try await pod.replaceAuthority(finishing: finish, seconds: wait.timeout)
+            let text: Message =
+                isOpen
+                ? "The servers trust both CAs. Give each application a new Secret: \(run: .tlsSecret, "NAME"). "
+                    ++ "Then revoke the old CA: \(run: .tlsReplaceCA, "--finish")"
+                : "The servers trust only the new CA"
+            options.output.show(
+                .fields(["ensemble": .string(pod.set), "replacing": .bool(isOpen)]),
+                Program.text(text))
         }
 
         private func nameOldApplications(of folder: EnsembleFolder) throws {

@@ -28,7 +28,9 @@ enum BackupHistories {
     }
 
     /// Refuses a backup with several histories, and lists them; accepts a path that is no backup.
-    static func requireOne(in path: String, of fileSystem: any FileSystem) throws {
+    static func requireOne(
+        in path: String, of fileSystem: any FileSystem, option: String = "--also "
+    ) throws {
         let folder = try BackupFolder(path, in: fileSystem)
         let parts = folder.parts.filter { !$0.place.snapshots.isEmpty }
         var ends: [BackupFolder.Part] = []
@@ -37,7 +39,7 @@ enum BackupHistories {
         }
         guard !ends.isEmpty else { return }
         let lines = (ends + parts.suffix(1)).map {
-            "\n  --also \(ShellWord.quoted($0.path))\n      \(summary(of: $0))"
+            "\n  \(option)\(ShellWord.quoted($0.path))\n      \(summary(of: $0))"
         }
         throw LauncherError(
             .wrong,

@@ -3,7 +3,7 @@ package import DataHistory
 package import Ensembles
 internal import Messages
 internal import Specs
-internal import Storage
+package import Storage
 internal import SystemCalls
 
 /// Brings back a past moment: chooses the files and the epoch, and says what is lost.
@@ -107,6 +107,28 @@ package struct EnsembleRestore {
             try restoration.write(to: directories, in: POSIXFileSystem(), at: now)
             output.show("restored into \(path)")
         }
+    }
+
+    /// Writes a moment of a backup for the first server of a new ensemble; returns what it has restored.
+    package static func begin(_ directories: DataDirectories, from path: String, to moment: Moment?)
+        throws -> String
+    {
+        if moment == nil {
+            try BackupHistories.requireOne(
+                in: path, of: POSIXFileSystem(), option: "--set restore.from=")
+        }
+        var notes: [String] = []
+        let output = RecoveryOutput(
+            show: { _ in }, note: { notes.append($0.plainText) }, reading: { $0 })
+        let source = try RestoreSource(path, to: moment, output)
+        source.tell(about: moment, output)
+        var restoration = source.restoration
+        restoration.reachesAllServers = true
+        try restoration.write(to: directories, in: POSIXFileSystem(), at: WallClock.milliseconds())
+        let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
+        if let warning = source.partialWarning { notes.append(warning) }
+        return (["The last transaction is \(restoration.target)\(time)"] + notes).joined(
+            separator: ". ")
     }
 
     /// Finds the files that lead to the moment.

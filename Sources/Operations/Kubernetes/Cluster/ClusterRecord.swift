@@ -24,6 +24,8 @@ struct ClusterRecord: Equatable, Sendable {
     var isManaged = false
     /// Whether `aviary recover` has replaced the history, so that data with another identity is old.
     var isRecovered = false
+    /// The backup with which the ensemble has begun.
+    var restoredFrom: String?
     var reports: [ServerID: Report] = [:]
 
     /// The pods that have reported an empty volume.
@@ -44,6 +46,7 @@ extension ClusterRecord {
         members = Membership(lines: data?["members"]?.string)
         identity = data?["identity"]?.string
         founders = (data?["founders"]?.string ?? "").split(separator: " ").map(String.init)
+        restoredFrom = data?["restored"]?.string
         isManaged = data?["managed"]?.string == "true"
         isRecovered = data?["recovered"]?.string == "true"
         for field in data?.fields ?? [] where field.name.hasPrefix(ClusterRecord.reportPrefix) {
@@ -67,6 +70,7 @@ extension ClusterRecord {
         var data: [String: String] = [:]
         data["members"] = members.map { $0.lines.joined(separator: "\n") + "\n" }
         data["identity"] = identity
+        data["restored"] = restoredFrom
         data["founders"] = founders.isEmpty ? nil : founders.joined(separator: " ")
         data["managed"] = isManaged ? "true" : nil
         data["recovered"] = isRecovered ? "true" : nil

@@ -16,6 +16,16 @@ struct ClusterState: Equatable, Sendable {
     var settings: [String: String]?
     /// Why the API server has not answered the last request that failed.
     var problem: String?
+    /// When each pod has last lost or changed its address, in monotonic seconds.
+    var movedAt: [ServerID: Double] = [:]
+
+    mutating func adopt(_ new: [ServerID: PodEndpoint], at now: Double) {
+        for id in Set((pods ?? [:]).keys).union(movedAt.keys)
+        where pods?[id]?.address != new[id]?.address {
+            movedAt[id] = now
+        }
+        pods = new
+    }
 }
 
 /// The facts about a StatefulSet that its pods need.
@@ -27,6 +37,9 @@ struct StatefulSet: Equatable, Sendable {
     var isRolling = false
     /// The members in the annotation `aviary/members`, for observers, groups and weights.
     var roles: Membership?
+    /// The annotations that begin with `aviary/`, without that; a change of them restarts no pod.
+    var wishes: [String: String] = [:]
+    var graceSeconds = 30
 }
 
 extension StatefulSet {
@@ -34,18 +47,24 @@ extension StatefulSet {
     func adviceForRoll(about pod: Pod) -> String {
         isRolling
             ? ". The roll goes on only when \(pod.name) is ready. If the others need the new template to "
-                + "start, delete them: kubectl delete pod NAME" : ""
+                + "start, delete them: kubectl delete pod NAME --grace-period=1" : ""
     }
 
     init(_ object: JSONValue, isDeleted: Bool) {
         let (metadata, status) = (object["metadata"], object["status"])
         let isEnding = isDeleted || metadata?["deletionTimestamp"] != nil
         self.init(replicas: isEnding ? 0 : object["spec"]?["replicas"]?.integer ?? 1)
+        graceSeconds =
+            object["spec"]?["template"]?["spec"]?["terminationGracePeriodSeconds"]?.integer
+            ?? graceSeconds
         uid = metadata?["uid"]?.string ?? ""
         isRolling =
             status?["observedGeneration"]?.integer != metadata?["generation"]?.integer
             || status?["updatedReplicas"]?.integer ?? 0 < replicas
-        roles = Membership(lines: metadata?["annotations"]?["aviary/members"]?.string)
+        for field in metadata?["annotations"]?.fields ?? [] where field.name.hasPrefix("aviary/") {
+            wishes[String(field.name.dropFirst("aviary/".count))] = field.value.string
+        }
+        roles = Membership(lines: wishes["members"])
     }
 }
 
@@ -53,6 +72,7 @@ extension StatefulSet {
 struct PodEndpoint: Equatable, Sendable {
     var address: String
     var isTerminating = false
+    var isReady = true
 
     /// Returns the pods of a StatefulSet in these slices.
     static func all(in slices: some Sequence<JSONValue>, of set: String) -> [ServerID: PodEndpoint]
@@ -66,7 +86,9 @@ struct PodEndpoint: Equatable, Sendable {
             let isTerminating = endpoint["conditions"]?["terminating"] == .bool(true)
             // For a moment, one slice can have the old pod and another one its successor.
             if isTerminating, pods[id] != nil { continue }
-            pods[id] = PodEndpoint(address: address, isTerminating: isTerminating)
+            pods[id] = PodEndpoint(
+                address: address, isTerminating: isTerminating,
+                isReady: endpoint["conditions"]?["serving"] != .bool(false))
         }
         return pods
     }

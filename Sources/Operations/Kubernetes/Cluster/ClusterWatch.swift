@@ -15,6 +15,10 @@ final class ClusterWatch: Sendable {
     /// A command can block the only thread for tasks while it waits for the addresses.
     private let thread = OwnThread("cluster")
     private let known = Mutex(ClusterState())
+    /// The EndpointSlices; they outlive a watch, because the next one brings them one by one.
+    private let slices = Mutex<[String: JSONValue]>([:])
+    /// The hosts of members that have another cluster domain than this pod.
+    private let formerHosts = Mutex<[String: ServerID]>([:])
 
     init(_ pod: Pod, _ api: KubernetesAPI, moved: @escaping @Sendable (String) -> Void = { _ in }) {
         (self.pod, self.api, self.moved) = (pod, api, moved)
@@ -26,19 +30,37 @@ final class ClusterWatch: Sendable {
     func followEnsemble() {
         repeating { [self] () async throws(LauncherError) in
             do throws(LauncherError) {
-                try await api.watch(.statefulSets, selector: ClusterWatch.named(pod.set)) {
+                let exists = try await api.watch(
+                    .statefulSets, selector: ClusterWatch.named(pod.set)
+                ) {
                     let set = StatefulSet($0, isDeleted: $1)
                     self.known.withLock { ($0.set, $0.isCurrent) = (set, true) }
                 }
+                if !exists { known.withLock { $0.set?.replicas = 0 } }
             } catch {
                 known.withLock { $0.isCurrent = false }
                 throw error
             }
         }
         repeating { [self] () async throws(LauncherError) in
-            try await api.watch(.configMaps, selector: ClusterWatch.named(pod.recordName)) {
+            let exists = try await api.watch(
+                .configMaps, selector: ClusterWatch.named(pod.recordName)
+            ) {
                 let record = $1 ? nil : ClusterRecord($0)
                 self.known.withLock { $0.record = record }
+            }
+            if !exists { known.withLock { $0.record = nil } }
+        }
+    }
+
+    /// Gives the hosts of these members the addresses of the pods, also with another cluster domain.
+    func resolve(_ members: Membership?) {
+        formerHosts.withLock { hosts in
+            for member in members?.members ?? [] where pod.hasOtherDomain(member) {
+                let host = member.quorum.host.description
+                guard hosts.updateValue(member.id, forKey: host) == nil else { continue }
+                KnownAddresses[host] = state.pods?[member.id]?.address
+                moved(host)
             }
         }
     }
@@ -46,7 +68,9 @@ final class ClusterWatch: Sendable {
     /// Begins to follow the ConfigMap of `PodSettings`, until the process ends.
     func followSettings() {
         repeating { [self] () async throws(LauncherError) in
-            try await api.watch(.configMaps, selector: ClusterWatch.named("\(pod.set)-settings")) {
+            _ = try await api.watch(
+                .configMaps, selector: ClusterWatch.named("\(pod.set)-settings")
+            ) {
                 guard !$1 else { return }
                 let pairs = ($0["data"]?.fields ?? []).map { ($0.name, $0.value.string ?? "") }
                 self.known.withLock { $0.settings = Dictionary(pairs) { _, last in last } }
@@ -58,10 +82,12 @@ final class ClusterWatch: Sendable {
     func followAddresses() {
         let selector = "labelSelector=kubernetes.io%2Fservice-name%3D\(pod.service)"
         repeating { [self] () async throws(LauncherError) in
-            let slices = Mutex<[String: JSONValue]>([:])
-            try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
-                let all = slices.withLock { slices in
-                    slices[slice["metadata"]?["name"]?.string ?? ""] = isDeleted ? nil : slice
+            let seen = Mutex<Set<String>>([])
+            _ = try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
+                let name = slice["metadata"]?["name"]?.string ?? ""
+                seen.withLock { _ = $0.insert(name) }
+                let all = self.slices.withLock { slices in
+                    slices[name] = isDeleted ? nil : slice
                     // Of two families of addresses, the same one always counts.
                     return slices.values.sorted {
                         $0["addressType"]?.string ?? "" > $1["addressType"]?.string ?? ""
@@ -69,16 +95,22 @@ final class ClusterWatch: Sendable {
                 }
                 self.adopt(PodEndpoint.all(in: all, of: self.pod.set))
             }
+            let names = seen.withLock { $0 }
+            slices.withLock { $0 = $0.filter { names.contains($0.key) } }
         }
     }
 
     private func adopt(_ pods: [ServerID: PodEndpoint]) {
         let old = state.pods ?? [:]
-        for id in Set(old.keys).union(pods.keys) where old[id]?.address != pods[id]?.address {
-            KnownAddresses[pod.host(of: id)] = pods[id]?.address
-            if pods[id] != nil { moved(pod.host(of: id)) }
+        formerHosts.withLock { hosts in
+            for id in Set(old.keys).union(pods.keys) where old[id]?.address != pods[id]?.address {
+                for host in [pod.host(of: id)] + hosts.filter({ $0.value == id }).keys {
+                    KnownAddresses[host] = pods[id]?.address
+                    if pods[id] != nil { moved(host) }
+                }
+            }
+            known.withLock { $0.adopt(pods, at: MonotonicClock.seconds()) }
         }
-        known.withLock { $0.pods = pods }
     }
 
     private static func named(_ name: String) -> String { "fieldSelector=metadata.name%3D\(name)" }
@@ -86,12 +118,14 @@ final class ClusterWatch: Sendable {
     private func repeating(_ watch: @escaping @Sendable () async throws(LauncherError) -> Void) {
         Task(executorPreference: thread) { [self] in
             while true {
+                // A watch that ends at once must not become a flood of requests.
+                let begun = thread.now
                 var pause = 100
                 do throws(LauncherError) { try await watch() } catch {
                     known.withLock { $0.problem = error.description }
                     pause = Int.random(in: 1000...2000)
                 }
-                await thread.sleep(milliseconds: pause)
+                await thread.sleep(milliseconds: thread.now - begun < 1 ? max(pause, 1000) : pause)
             }
         }
     }

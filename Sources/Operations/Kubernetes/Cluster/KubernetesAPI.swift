@@ -26,6 +26,11 @@ struct KubernetesAPI: Sendable {
     /// The API server ends a watch after this time, so that a dead connection does not stay unnoticed.
     private static let watchSeconds = 60
 
+    /// The annotation of a Secret that pods have filled; a replace removes it, and a patch of the data does not.
+    static let filledMark = "aviary/filled"
+    /// The time before which the API server wants no request, in monotonic seconds.
+    private static let restsUntil = Mutex(0.0)
+
     let namespace: String
     private let client: HTTPSClient
 
@@ -68,10 +73,14 @@ struct KubernetesAPI: Sendable {
         for _ in 0..<20 {
             let object = try await get(kind, name)
             let fields = change(object)
-            guard !fields.isEmpty else { return object }
+            let marks = kind.name == Kind.secrets.name && !object.isMarkedFilled
+            guard !fields.isEmpty || marks && object["data"] != nil else { return object }
+            let mark = JSONValue.object([JSONValue.Field(KubernetesAPI.filledMark, .string("true"))]
+            )
             let version = object["metadata"]?["resourceVersion"] ?? .null
             let patch = JSONValue.fields([
-                "metadata": .fields(["resourceVersion": version]), "data": .object(fields),
+                "metadata": JSONValue.fields(["resourceVersion": version]).setting(
+                    "annotations", marks ? mark : nil), "data": .object(fields),
             ])
             if let changed = try await send("PATCH", kind, "/" + name, patch) { return changed }
         }
@@ -93,11 +102,14 @@ struct KubernetesAPI: Sendable {
     }
 
     /// Reports the selected objects and then their changes, until the API server ends the watch.
+    ///
+    /// - Returns: Whether there was an object.
     func watch(
         _ kind: Kind, selector: String,
         _ receive: @escaping @Sendable (_ object: JSONValue, _ isDeleted: Bool) -> Void
-    ) async throws(LauncherError) {
+    ) async throws(LauncherError) -> Bool {
         let rest = Mutex<[UInt8]>([])
+        let seen = Mutex<(hasObject: Bool, error: String?)>((false, nil))
         let query = "?watch=1&timeoutSeconds=\(KubernetesAPI.watchSeconds)&\(selector)"
         _ = try await send("GET", kind, query) { piece in
             // Each event is a line of JSON.
@@ -108,12 +120,25 @@ struct KubernetesAPI: Sendable {
             }
             for line in lines {
                 guard let event = JSONValue(parsing: String(decoding: line, as: UTF8.self)),
-                    let type = event["type"]?.string, let object = event["object"],
-                    ["ADDED", "MODIFIED", "DELETED"].contains(type)
+                    let type = event["type"]?.string, let object = event["object"]
                 else { continue }
-                receive(object, type == "DELETED")
+                if type == "ERROR" {
+                    KubernetesAPI.rest(object["details"]?["retryAfterSeconds"]?.integer)
+                    seen.withLock { $0.error = object["message"]?.string ?? "no reason" }
+                } else if type != "BOOKMARK" {
+                    seen.withLock { $0.hasObject = true }
+                    receive(object, type == "DELETED")
+                }
             }
         }
+        let (hasObject, error) = seen.withLock { $0 }
+        if let error { throw LauncherError("the API server has ended a watch: \(error)") }
+        return hasObject
+    }
+
+    private static func rest(_ seconds: Int?) {
+        guard let seconds else { return }
+        restsUntil.withLock { $0 = max($0, MonotonicClock.seconds() + Double(min(seconds, 300))) }
     }
 
     /// Returns the answer; nil if the object has another version than the request expects.
@@ -121,6 +146,9 @@ struct KubernetesAPI: Sendable {
         _ method: String, _ kind: Kind, _ rest: String, _ body: JSONValue? = nil,
         receive: (@Sendable ([UInt8]) -> Void)? = nil
     ) async throws(LauncherError) -> JSONValue? {
+        guard MonotonicClock.seconds() >= KubernetesAPI.restsUntil.withLock({ $0 }) else {
+            throw LauncherError("the API server is busy, and has asked for a pause")
+        }
         // The kubelet renews the token.
         let headers = [
             ("Authorization", "Bearer \(KubernetesAPI.read("token") ?? "")"),
@@ -132,7 +160,7 @@ struct KubernetesAPI: Sendable {
         ]
         let seconds =
             KubernetesAPI.requestSeconds + (receive == nil ? 0 : KubernetesAPI.watchSeconds)
-        let response: (status: Int, body: String)
+        let response: (status: Int, body: String, retryAfter: Int?)
         do {
             response = try await client.send(
                 method, "\(kind.group)/namespaces/\(namespace)/\(kind.name)\(rest)",
@@ -142,9 +170,15 @@ struct KubernetesAPI: Sendable {
         let answer = JSONValue(parsing: response.body)
         if response.status == 409 { return nil }
         guard (200..<300).contains(response.status) else {
+            KubernetesAPI.rest(response.retryAfter)
             let reason = answer?["message"]?.string ?? "status \(response.status)"
             throw LauncherError("the API server refuses: \(reason)")
         }
         return answer ?? .null
     }
+}
+
+extension JSONValue {
+    /// Whether pods have filled this Secret, so that only a user can have emptied it.
+    var isMarkedFilled: Bool { self["metadata"]?["annotations"]?[KubernetesAPI.filledMark] != nil }
 }

@@ -25,6 +25,16 @@ extension Pod {
         return String((secret.secretText("credential") ?? "").prefix { !$0.isNewline })
     }
 
+    /// Fills the Secret again if a replace has emptied it; returns whether it has.
+    func putBack(_ credential: String, _ api: KubernetesAPI) async -> Bool {
+        var isLost = false
+        let result = try? await api.update(.secrets, secretName) { secret in
+            isLost = secret["data"]?["credential"] == nil && !secret.isMarkedFilled
+            return isLost ? [JSONValue.Field("credential", JSONValue(secret: credential.utf8))] : []
+        }
+        return isLost && result != nil
+    }
+
     /// Returns the `user:password` for a command in the pod; nil if it cannot be read.
     package func awaitCredential() -> String? {
         if let mounted = try? mountedCredential() { return mounted }

@@ -6,7 +6,7 @@ import SystemCalls
 package struct Pod: Equatable, Sendable {
     /// The name of the StatefulSet.
     package let set: String
-    let id: ServerID
+    var id: ServerID
     /// What follows a pod's name in its member line: `SERVICE:2888:3888;2181`.
     private let address: String
     /// The mounted file with the administrator's `user:password`.

@@ -7,10 +7,8 @@ import Messages
 struct PodCertificateOrders {
     /// The usual life of a certificate, in seconds.
     static let usualLifetime: Int64 = 90 * 86_400
-    /// The key of the Secret with the CA's private key and certificate.
-    static let authorityKey = "authority.pem"
 
-    let pod: Pod
+    var pod: Pod
     /// Further names and addresses at which clients reach the servers.
     var names: [String] = []
     var lifetime = usualLifetime
@@ -23,7 +21,12 @@ struct PodCertificateOrders {
     /// Servers accept a caller that has the name of a member; so a joining pod and the backup need this.
     private var anyMember: String { (["*"] + domain).joined(separator: ".") }
 
-    func server(_ authority: CertificateAuthority) -> ServerCertificateOrder {
+    /// Returns the order of the pod's server, which also has the names that the members have for it.
+    func server(_ authorities: PodAuthorities, among members: Membership?) -> ServerCertificateOrder
+    {
+        let former = (members?.members ?? []).filter(pod.hasOtherDomain).map {
+            "*" + $0.quorum.host.description.drop { $0 != "." }
+        }.map { String($0) }
         // DNS completes a name that ends after the service, the namespace or `svc`.
         let hosts = [pod.set, pod.service, "\(pod.name).\(pod.service)"].flatMap { first in
             [0, 1, 2, domain.count].map {
@@ -31,19 +34,19 @@ struct PodCertificateOrders {
             }
         }
         return ServerCertificateOrder(
-            name: pod.name, hosts: hosts + [anyMember, "localhost", "127.0.0.1"] + names,
-            lifetime: lifetime, trusted: authority.own.certificate)
+            name: pod.name, hosts: hosts + [anyMember, "localhost", "127.0.0.1"] + names + former,
+            lifetime: lifetime, trusted: authorities.trusted)
     }
 
-    /// Returns the keys to write into the Secret: a new CA if it has none, and what the backup mounts.
-    func missing(in secret: JSONValue, now: Int64) throws -> [String: String] {
-        let stored = secret.secretText(Self.authorityKey)
-        let authority =
-            try stored.map(pod.authority) ?? CertificateAuthority(ensemble: pod.set, now: now)
-        var keys = [Self.authorityKey: authority.own.pem, "ca.pem": authority.own.certificate]
+    /// Returns the keys to write into the Secret for these CAs, with what the backup mounts.
+    func missing(in secret: JSONValue, _ authorities: PodAuthorities, now: Int64) throws -> [String:
+        String?]
+    {
+        let authority = authorities.issuerOfServers
+        var keys = authorities.keys
         let order = ServerCertificateOrder(
             name: "backup", hosts: [anyMember], lifetime: Self.usualLifetime,
-            trusted: authority.own.certificate)
+            trusted: authorities.trusted)
         let backup = secret.secretText("backup.pem").flatMap { CertificateFacts(pem: $0) }
         if backup.map({ order.isMet(by: $0, issuer: authority, now: now) }) != true {
             keys["backup.pem"] = try authority.issue(order, now: now).pem
@@ -59,7 +62,7 @@ extension Pod {
     func authority(_ text: String) throws(LauncherError) -> CertificateAuthority {
         guard let own = KeyAndCertificate(pem: text) else {
             throw LauncherError(
-                "\(PodCertificateOrders.authorityKey) in the Secret \(authorityName) must be a private "
+                "\(PodAuthorities.currentKey) in the Secret \(authorityName) must be a private "
                     + "key and then its certificate")
         }
         return CertificateAuthority(own)

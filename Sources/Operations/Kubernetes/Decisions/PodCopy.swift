@@ -46,7 +46,7 @@ extension Pod {
     }
 
     /// The command with this pod's namespace, because the original has pods of the same names.
-    fileprivate var kubectl: String {
+    var kubectl: String {
         let labels = host(of: id).split(separator: ".")
         return labels.count > 2 ? "kubectl -n \(labels[2])" : "kubectl"
     }

@@ -14,7 +14,7 @@ struct PodDuties {
     private var isMember: Bool { members.version > 0 && members.member(pod.id) != nil }
 
     /// Whether the user has scaled this pod away; zero replicas only stop the ensemble.
-    private func isSurplus(_ id: ServerID) -> Bool {
+    func isSurplus(_ id: ServerID) -> Bool {
         cluster.set.map { $0.replicas > 0 && id.rawValue > $0.replicas } ?? false
     }
 
@@ -73,7 +73,7 @@ struct PodDuties {
         guard goal.lines == members.lines else { return true }
         guard let record = cluster.record, record.members != nil else { return false }
         return record.members?.lines != members.lines || !record.isManaged
-            || !record.founders.isEmpty
+            || !record.founders.isEmpty || record.isRecovered
     }
 
     // MARK: The end of the pod
@@ -113,6 +113,25 @@ struct PodDuties {
             && pod.members(set.replicas, roles: nil).voters.allSatisfy(record.empty.contains)
     }
 
+    /// Says what this pod sees of the other voters.
+    private func sight(of voters: [ServerID]) -> String {
+        let others = voters.filter { $0 != pod.id }
+        let ready = others.filter { cluster.pods?[$0]?.isReady == true }
+        if cluster.isCurrent, ready.count * 2 > voters.count {
+            return
+                "\(pod.name) has no leader, although \(pod.names(of: ready)) are ready. It still loads their data, "
+                + "or its TLS, its logins or the network keep it out: \(pod.kubectl) logs \(pod.name)"
+        }
+        let absent = others.filter { cluster.pods?[$0]?.isTerminating != false }
+        let seen =
+            if !cluster.isCurrent {
+                "\(pod.name) cannot ask the API server about them"
+            } else if absent.isEmpty {
+                "All have an address, so their logs say why they do not agree"
+            } else { "Pending or terminating: \(pod.names(of: absent))" }
+        return "No quorum: a majority of \(pod.names(of: voters)) must run with their data. \(seen)"
+    }
+
     /// Why there is no leader, and what the user can do.
     var leaderlessReason: Message {
         let known = members.version > 0 ? members : cluster.record?.members ?? members
@@ -124,9 +143,7 @@ struct PodDuties {
                     + "Set the replicas to \(count) again, and lower them when all pods are ready")
         }
         guard let record = cluster.record, record.hasLostMajority(of: known) else {
-            return Message(
-                "No quorum: a majority of \(pod.names(of: voters)) must run with their data"
-                    + (cluster.set?.adviceForRoll(about: pod) ?? ""))
+            return Message(sight(of: voters) + (cluster.set?.adviceForRoll(about: pod) ?? ""))
         }
         let lost = "No quorum: the volumes of \(pod.names(of: record.empty)) are empty. "
         guard let best = record.longestHistory else {

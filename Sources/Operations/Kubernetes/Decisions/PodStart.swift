@@ -41,6 +41,8 @@ enum PodStart: Equatable {
     case reportCopy
     /// Record the founding of an ensemble with these members, by these volumes.
     case found(Membership, founders: [String])
+    /// Begin the ensemble with the data of this backup, as its only member.
+    case restore(from: String, to: String?)
     /// Record an ensemble that exists already.
     case adopt(Membership)
     case wait(String)
@@ -53,6 +55,9 @@ enum PodStart: Equatable {
         isPatient: Bool
     ) -> PodStart {
         if let step = decide(copy: pod, volume, cluster) { return step }
+        if let refusal = pod.refusal(ofPortsIn: cluster.record?.members ?? volume.members) {
+            return .wait(refusal)
+        }
         if let record = cluster.record, record.members != nil { return join(record, pod, volume) }
         if volume.hasData, volume.hasMembers, cluster.record != nil || !isPatient {
             return .serve(members: nil, identity: volume.identity, isFounder: false)
@@ -78,6 +83,12 @@ enum PodStart: Equatable {
             return .wait(
                 "waits for \(pod.names(of: silent)): an ensemble is founded only when all its pods "
                     + "have started with empty volumes" + set.adviceForRoll(about: pod))
+        }
+        if let source = set.wishes["restore-from"] {
+            guard pod.id == members.voters.first else {
+                return .wait("waits until the first pod has restored the backup")
+            }
+            return .restore(from: source, to: set.wishes["restore-to"])
         }
         return .found(members, founders: members.voters.compactMap(record.token))
     }
@@ -107,7 +118,9 @@ enum PodStart: Equatable {
         }
         if record.isRecovered { return .switchHistory }
         return .wait(
-            "has the data of another ensemble than the ConfigMap \(pod.recordName) names. If you do "
-                + "not need that data, delete the pod and its PersistentVolumeClaims")
+            "has the data of another ensemble than the ConfigMap \(pod.recordName) names. To keep that "
+                + "data, restore the volumes of all pods, then: \(pod.kubectl) patch configmap "
+                + "\(pod.recordName) -p '{\"data\":null}'. If you do not need it, delete the pod and its "
+                + "PersistentVolumeClaims")
     }
 }
