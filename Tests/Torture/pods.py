@@ -21,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Interop"))
 
 from conformance import zkwire as w  # noqa: E402
 from harness import cluster as clusters  # noqa: E402
-from harness.waiting import Late  # noqa: E402
+from harness.waiting import Late, eventually  # noqa: E402
 from torture import Run  # noqa: E402
 from world import World  # noqa: E402
 
@@ -68,7 +68,8 @@ class Faults:
         try:
             end = time.monotonic() + seconds
             while time.monotonic() < end:
-                fault = self.random.choice((self.delete, self.evict, self.kill, self.scale, self.scale, self.roll, self.lose_volumes))
+                fault = self.random.choice((self.delete, self.evict, self.kill, self.scale, self.scale, self.roll, self.lose_volumes,
+                                            self.mistype, self.change_port, self.replace, self.lose_rights, self.roll_by_names))
                 self.run.say(f"{fault.__name__} {fault(self.random.randrange(self.pods.count))}")
                 self.counts[fault.__name__] += 1
                 time.sleep(self.random.uniform(0, 12))
@@ -106,6 +107,65 @@ class Faults:
             self.space.lose(*lost)
             self.pods.wait_ready()
         return str(lost)
+
+    def mistype(self, ordinal: int) -> str:
+        """A roll to a wrong image, while another pod is down."""
+        if self.pods.count < 3:
+            return "not with one pod"
+        self.pods.wait_ready()
+        image, writer = self.space.pods()[0]["spec"]["containers"][0]["image"], self.space.writer()
+        with self.space.down(0):
+            self.space.kubectl("set", "image", f"statefulset/{self.space.name}", "zookeeper=aviary:mistyped")
+            time.sleep(20)
+            self.space.kubectl("set", "image", f"statefulset/{self.space.name}", f"zookeeper={image}")
+        return self.judge(writer)
+
+    def change_port(self, ordinal: int) -> str:
+        self.pods.wait_ready()
+        [old] = [each["value"] for each in self.space.pods()[0]["spec"]["containers"][0]["env"] if each["name"] == "AVIARY_POD_ADDRESS"]
+        for address, seconds in ((old.replace(";2181", ";2182"), 12), (old, 0)):
+            self.space.kubectl("set", "env", f"statefulset/{self.space.name}", f"AVIARY_POD_ADDRESS={address}")
+            time.sleep(seconds)
+        return "and back"
+
+    def replace(self, ordinal: int) -> str:
+        """Empties the record and the password, as a replace by Helm does."""
+        self.pods.wait_ready()
+        password = self.space.get("secret", f"{self.space.name}-operator")["data"]
+        for kind, name in (("ConfigMap", "ensemble"), ("Secret", "operator")):
+            self.space.kubectl("replace", "-f", "-", text=json.dumps({"apiVersion": "v1", "kind": kind, "metadata": {"name": f"{self.space.name}-{name}"}}))
+        eventually(lambda: self.space.get("secret", f"{self.space.name}-operator").get("data") == password, 60, "the old password", 1)
+        return "healed"
+
+    def lose_rights(self, ordinal: int) -> str:
+        binding = self.space.get("rolebinding", self.space.name) | {"metadata": {"name": self.space.name}}
+        self.space.kubectl("delete", "rolebinding", self.space.name)
+        time.sleep(self.random.uniform(5, 30))
+        self.space.apply(json.dumps(binding))
+        return "and back"
+
+    def roll_by_names(self, ordinal: int) -> str:
+        """A roll that waits for DNS, beside a client that uses the names of the pods."""
+        if self.pods.count != 3:
+            return "only with three pods"
+        self.pods.wait_ready()
+        self.space.kubectl("annotate", "statefulset", self.space.name, "aviary/dns-cache-seconds=30", "--overwrite")
+        # DNS may still have addresses from before the last fault.
+        time.sleep(35)
+        writer = self.space.writer(self.space.names())
+        self.roll(ordinal)
+        result = self.judge(writer)
+        self.space.kubectl("annotate", "statefulset", self.space.name, "aviary/dns-cache-seconds=0", "--overwrite")
+        return result
+
+    def judge(self, writer: clusters.Writer) -> str:
+        self.pods.wait_ready()
+        pause = writer.pause()
+        try:
+            writer.check()
+        except AssertionError as error:
+            self.complaints.append(f"a writer has noticed a roll: {error}")
+        return f"with a pause of {pause} s"
 
     def watch_histories(self) -> None:
         """Every server that grants a session must have the first znode of the run, from the same transaction."""

@@ -50,6 +50,7 @@ extraEnvVars: []
 extraEnvVarsCM: ""
 extraEnvVarsSecret: ""
 
+# client, follower and election cannot change after the installation. `service.ports` can.
 containerPorts:
   client: 2181
   tls: 3181
@@ -80,6 +81,8 @@ dataLogDir: ""
 # Default: requests of 100m CPU and 128Mi, and no limits. A server keeps all data in memory.
 # The data may take three quarters of a memory limit, less 32Mi. Beyond that, writes that add data are refused.
 resources: {}
+# In place of `resources`: nano, micro, small, medium, large, xlarge or 2xlarge, as in Bitnami's chart.
+resourcesPreset: none
 # soft: prefer one server for each node; hard: require it; "": neither. `affinity` replaces it.
 podAntiAffinityPreset: soft
 affinity: {}
@@ -89,8 +92,12 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 schedulerName: ""
-# A pod that is scaled away waits at most this long until it is no member any more.
-terminationGracePeriodSeconds: 120
+# A pod exits within seconds, but serves on for this long while the quorum needs it. Default: a day; with `sidecars`, 120.
+terminationGracePeriodSeconds: ""
+# How long DNS can give the old address of a pod. A roll waits so long after each pod. 0 if no client uses the pods' names.
+dnsCacheSeconds: 30
+minReadySeconds: 0
+revisionHistoryLimit: 10
 updateStrategy:
   type: RollingUpdate
 pdb:
@@ -208,6 +215,8 @@ service:
   loadBalancerSourceRanges: []
   externalTrafficPolicy: Cluster
   sessionAffinity: None
+  ipFamilyPolicy: ""
+  ipFamilies: []
   annotations: {}
   extraPorts: []
   headless:
@@ -235,6 +244,8 @@ metrics:
     enabled: false
     namespace: ""
     additionalLabels: {}
+    selector: {}
+    jobLabel: ""
     interval: ""
     scrapeTimeout: ""
     relabelings: []
@@ -251,8 +262,29 @@ backup:
   enabled: false
   # How far back every moment can be restored.
   keep: 7d
+  # The time between two trial restores.
+  trial: 1h
+  # A place of rclone, such as store:bucket/zk. It gets a complete backup every `rotate`, which outlives the namespace.
+  remote: ""
+  rotate: 5m
+  podLabels: {}
+  podAnnotations: {}
   size: 20Gi
   storageClass: ""
   existingClaim: ""
   # Default: as the servers. It needs up to twice the memory of a server.
   resources: {}
+
+# A new installation begins with the data of a backup. An ensemble that exists is never changed.
+restore:
+  # The `backup.remote` of the original, or the path of a backup's folder in `extraVolumeMounts`.
+  from: ""
+  # A time such as 2026-12-23T06:17:05 (UTC), or a zxid in quotes. Default: the end.
+  to: ""
+
+# For `backup.remote` and `restore.from`.
+rclone:
+  image: rclone/rclone:1.71
+  # The text of an rclone.conf, or a Secret with the key rclone.conf.
+  config: ""
+  existingSecret: ""

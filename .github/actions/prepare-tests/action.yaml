@@ -17,5 +17,4 @@ runs:
         # GitHub gives the job the socket of the host's engine, whose containers see neither the job's folders nor its network.
         # The data of our own engine is on a volume, because overlayfs cannot be on top of itself.
         echo AVIARY_ENGINE=/engine >>"$GITHUB_ENV"
-        # So no test runs in Kubernetes here.
-        echo ALLOWED_SKIPS='needs cgroups of version 1' >>"$GITHUB_ENV"
+        echo ALLOWED_SKIPS='needs cgroups' >>"$GITHUB_ENV"

@@ -1,4 +1,5 @@
 """A real Kubernetes with three nodes and a DNS cache of 30 s (kubernetes/cluster.sh), and the ensembles that tests install there."""
+import base64
 import contextlib
 import fcntl
 import json
@@ -37,8 +38,8 @@ def obstacle() -> str | None:
     """Returns why no cluster can start on this machine."""
     if sys.platform != "linux" or os.geteuid() != 0:
         return "a cluster needs Linux and root"
-    if not os.path.isdir("/sys/fs/cgroup/memory"):
-        return "the cluster of the tests needs cgroups of version 1"
+    if not os.path.isdir("/sys/fs/cgroup/memory") and not os.access("/sys/fs/cgroup/cgroup.subtree_control", os.W_OK):
+        return "a cluster needs cgroups that it may write"
     if not (FOLDER / "tools" / "bin" / "coredns").exists() and not shutil.which("micromamba"):
         return "the cluster's programs come from conda-forge, and there is no micromamba"
     if subprocess.run(["unshare", "--net", "--mount", "--pid", "--cgroup", "--fork", "true"], capture_output=True).returncode:
@@ -52,10 +53,12 @@ def script(verb: str, *words: object) -> None:
     assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
-def add_image(binary: str, *names: str) -> None:
+def add_image(binary: str, *names: str, tool: pathlib.Path | None = None) -> None:
     with tempfile.TemporaryDirectory() as root:
         os.chmod(root, 0o755)
         subprocess.run([places.ROOT / "docker" / "assemble.sh", binary, root], check=True)
+        if tool:
+            shutil.copy(tool, f"{root}/usr/local/bin")
         for name in names:
             script("image", name, root, json.dumps(IMAGE))
 
@@ -89,6 +92,8 @@ class Namespace:
     def __init__(self, inside: list[str] = INSIDE) -> None:
         self.inside, self.namespace, self.name = inside, f"test-{uuid.uuid4().hex[:6]}", "zk-zookeeper"
         self.writers: list[Writer] = []
+        # Only clients that use the pods' names need a roll that waits for DNS.
+        self.values: dict = {"dnsCacheSeconds": 0}
         self.client: dict = {}  # further arguments of kazoo, for `ask` and new writers
         self.kubectl("create", "namespace", self.namespace)
         self.kubectl("label", "namespace", self.namespace, "pod-security.kubernetes.io/enforce=restricted")
@@ -106,6 +111,7 @@ class Namespace:
 
     def helm(self, values: dict, chart: pathlib.Path = CHART) -> None:
         """Installs or upgrades the release `zk`, with the command of the manual."""
+        values = self.values | values
         self.run("helm", "-n", self.namespace, "upgrade", "--install", "zk", chart, "-f", "-", text=json.dumps(values))
 
     def apply(self, manifests: str) -> None:
@@ -162,17 +168,44 @@ class Namespace:
         """Deletes pods with their volumes, and waits until new ones have taken their places."""
         old = {each: self.get("pvc", f"data-{self.pod(each)}")["metadata"]["uid"] for each in ordinals}
         self.kubectl("delete", "pvc", *(f"data-{self.pod(each)}" for each in ordinals), "--wait=false")
-        self.kubectl("delete", "pod", *map(self.pod, ordinals))
+        self.kubectl("delete", "pod", *map(self.pod, ordinals), *(["--grace-period=1"] if len(ordinals) * 2 > len(self.pods()) else []))
         for each, uid in old.items():
             eventually(lambda each=each, uid=uid: self.get("pvc", f"data-{self.pod(each)}")["metadata"]["uid"] != uid, 90, "a new claim", 0.5)
+
+    def certify(self, folder: pathlib.Path, name: str) -> dict:
+        """Gives an application its Secret with the command of the manual, and returns the arguments of kazoo."""
+        self.apply(self.aviary(0, "tls", "secret", name))
+        for file, content in self.get("secret", f"{self.name}-tls-{name}")["data"].items():
+            (folder / f"{name}-{file}").write_bytes(base64.b64decode(content))
+        own = str(folder / f"{name}-client.pem")
+        return {"use_ssl": True, "ca": str(folder / f"{name}-ca.pem"), "certfile": own, "keyfile": own}
+
+    @contextlib.contextmanager
+    def down(self, ordinal: int) -> Iterator[None]:
+        """Keeps a pod terminating without its server, as on a silent node."""
+        self.kubectl("patch", "pod", self.pod(ordinal), "-p", '{"metadata": {"finalizers": ["example.com/silent"]}}')
+        try:
+            self.kubectl("delete", "pod", self.pod(ordinal), "--wait=false")
+            eventually(lambda: self.pods()[ordinal]["status"]["phase"] != "Running", 120, "the end of the server", 1)
+            yield
+        finally:
+            self.kubectl("patch", "pod", self.pod(ordinal), "-p", '{"metadata": {"finalizers": null}}')
 
     def kill(self, ordinal: int) -> None:
         """Kills the server of a pod, without the API server."""
         self.run("sh", "-c", f"for pid in $(pgrep -f '^aviary entrypoint'); do grep -qz '^HOSTNAME={self.pod(ordinal)}$' /proc/$pid/environ "
                  f"&& grep -qF .{self.namespace}.svc /proc/$pid/root/etc/hosts && kill -9 $pid; done", check=False)
 
-    def writer(self) -> "Writer":
-        self.writers.append(Writer(self))
+    def names(self, count: int = 3) -> str:
+        """Returns the connect string with the names of the pods."""
+        return ",".join(f"{self.pod(each)}.{self.name}-headless.{self.namespace}.svc.cluster.local:2181" for each in range(count))
+
+    def event(self, words: str, seconds: int = 120) -> str:
+        """Waits for an event with these words, and returns its text."""
+        return eventually(lambda: [each for each in self.events() if words in each], seconds, f"the event '{words}'", 2)[-1]
+
+    def writer(self, hosts: str | None = None) -> "Writer":
+        self.writers.append(Writer(self, hosts))
         return self.writers[-1]
 
     def report(self) -> str:
@@ -192,9 +225,9 @@ class Namespace:
 class Writer:
     """kubernetes/writer.py, connected to the service for clients."""
 
-    def __init__(self, space: Namespace) -> None:
+    def __init__(self, space: Namespace, hosts: str | None) -> None:
         self.errors = tempfile.TemporaryFile("w+")
-        self.process = subprocess.Popen([*space.inside, *space.program("writer.py"), f"{space.name}.{space.namespace}:2181"],
+        self.process = subprocess.Popen([*space.inside, *space.program("writer.py"), hosts or f"{space.name}.{space.namespace}:2181"],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.errors, text=True)
         self.pause()
 

@@ -24,7 +24,7 @@ EVERYTHING = {
     "service": {"type": "NodePort", "nodePorts": {"tls": 31000}, "disableBaseClientPort": True},
     "networkPolicy": {"allowExternal": False, "ingressNSMatchLabels": {"g": "h"}}, "pdb": {"minAvailable": 3},
     "metrics": {"enabled": True, "serviceMonitor": {"enabled": True, "interval": "10s"}, "prometheusRule": {"enabled": True}},
-    "backup": {"enabled": True}, "enabled": True, "heapSize": 512,
+    "backup": {"enabled": True, "remote": "s:b", "podAnnotations": {"i": "j"}}, "restore": {"from": "s:a"}, "enabled": True, "heapSize": 512,
 }
 
 
@@ -69,6 +69,9 @@ def test_values_reach_the_server() -> None:
     ({"config": {"dataDir": "/x"}}, "own value of dataDir"), ({"tls": {"client": {"enabled": True}}}, "needs secretName"),
     ({"auth": {"client": {"enabled": True}}}, "auth.client needs"), ({"minServerId": 0}, "must be 1"), ({"backup": None}, "--reuse-values"),
     ({"tls": {"auto": True, "quorum": {"enabled": True, "secretName": "tls"}}}, "its own CA"), ({"tls": {"stage": "closed"}}, "stage"),
+    ({"tls": {"enabled": True}}, "tls.auto=true"), ({"allowAnonymousLogin": False}, "keeps no client out"), ({"maxClientCnxns": "many"}, "maxClientCnxns"),
+    ({"securityContext": {"runAsUser": 7}}, "securityContext.runAsUser"), ({"service": {"tls": {"client_enable": True}}}, "tls.client.enabled"),
+    ({"fullnameOverride": "z" * 53}, "52 characters"), ({"restore": {"to": "0x1"}}, "needs restore.from"), ({"command": ["sh"]}, "command"),
     ({"serviceAccount": {"create": False}}, "serviceAccount.name"), ({"serviceAccount": {"name": "default"}}, "serviceAccount.name"),
 ])
 def test_wrong_values_are_refused_with_a_reason(values: dict, reason: str) -> None:
@@ -95,3 +98,14 @@ def test_chart_works_as_a_sub_chart(tmp_path: pathlib.Path) -> None:
     dependency = {"name": "aviary", "alias": "zookeeper", "version": "*", "condition": "zookeeper.enabled"}
     (tmp_path / "Chart.yaml").write_text(yaml.safe_dump({"apiVersion": "v2", "name": "solr", "version": "1.0.0", "dependencies": [dependency]}))
     assert template({"zookeeper": {"enabled": True, "replicaCount": 3}}, tmp_path) == template({"replicaCount": 3})
+
+
+def test_values_for_bitnamis_chart_have_their_effect() -> None:
+    numbers = {"replicaCount": 3, "maxClientCnxns": 300, "tickTime": 1000, "revisionHistoryLimit": 2}
+    harmless = {"command": ["/scripts/setup.sh"], "securityContext": {"enabled": True, "fsGroup": 1001, "runAsUser": 1001}}
+    assert template({key: str(value) for key, value in numbers.items()} | harmless) == template(numbers)
+    documents = template({"resourcesPreset": "micro", "global": {"compatibility": {"openshift": {"adaptSecurityContext": "force"}}},
+                          "service": {"ipFamilyPolicy": "PreferDualStack"}})
+    [container] = pods(documents)["spec"]["containers"]
+    assert container["resources"]["limits"]["memory"] == "384Mi" and "runAsUser" not in container["securityContext"]
+    assert [each["spec"]["ipFamilyPolicy"] for each in documents if each["kind"] == "Service"] == ["PreferDualStack"] * 2

@@ -34,6 +34,7 @@ def install(request: pytest.FixtureRequest, cluster: Namespace, tmp_path: pathli
             return cluster.helm({"replicaCount": count, "config": config})
         (tmp_path / "spec.yaml").write_text(json.dumps({"ensemble": cluster.name, "servers": count, "config": config}))
         cluster.apply(render("kubernetes", tmp_path / "spec.yaml"))
+        cluster.kubectl("annotate", "statefulset", cluster.name, "aviary/dns-cache-seconds=0", "--overwrite")
     return apply
 
 

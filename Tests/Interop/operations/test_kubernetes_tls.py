@@ -1,5 +1,4 @@
 """The chart's `tls.auto` on a real Kubernetes: the pods make a CA, and manage an ensemble that needs certificates and logins."""
-import base64
 import json
 import pathlib
 
@@ -10,15 +9,6 @@ from harness.cluster import Namespace, say
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(1200)]
-
-
-def certify(cluster: Namespace, folder: pathlib.Path, name: str) -> dict:
-    """Gives an application its Secret with the command of the manual, and returns the arguments of kazoo."""
-    cluster.apply(cluster.aviary(0, "tls", "secret", name))
-    for file, content in cluster.get("secret", f"{cluster.name}-tls-{name}")["data"].items():
-        (folder / f"{name}-{file}").write_bytes(base64.b64decode(content))
-    own = str(folder / f"{name}-client.pem")
-    return {"use_ssl": True, "ca": str(folder / f"{name}-ca.pem"), "certfile": own, "keyfile": own}
 
 
 def refuses(cluster: Namespace, client: dict) -> None:
@@ -56,7 +46,7 @@ def test_running_release_is_closed_and_stays_manageable(cluster: Namespace, tmp_
     assert "tls.auto=true" in cluster.aviary(0, "tls", "secret", "orders", check=False)
     plain = cluster.writer()
     upgrade(3, "accepted")
-    tls = certify(cluster, tmp_path, "orders")
+    tls = cluster.certify(tmp_path, "orders")
     cluster.client = login | tls
     writer = cluster.writer()
     upgrade(3, "preferred")
@@ -99,7 +89,7 @@ def test_one_value_closes_a_release_and_its_ca_can_be_replaced(cluster: Namespac
         cluster.wait_ready(3)
     cluster.helm({"replicaCount": 3, "tls": {"auto": True}})
     cluster.wait_ready(3)
-    old = certify(cluster, tmp_path, "old")
+    old = cluster.certify(tmp_path, "old")
     cluster.aviary(0, "cli", "create", "/precious", "kept")
     # Without the stages, in both directions. The CA stays.
     for client in ({}, old):
@@ -119,6 +109,6 @@ def test_one_value_closes_a_release_and_its_ca_can_be_replaced(cluster: Namespac
     cluster.kubectl("patch", "secret", f"{cluster.name}-ca", "-p", '{"data": null}')
     assert "no longer has the CA" in cluster.aviary(0, "tls", "secret", "new", check=False)
     restart_all()
-    cluster.client = certify(cluster, tmp_path, "new")
+    cluster.client = cluster.certify(tmp_path, "new")
     assert cluster.ask(1, "/precious")["/precious"] == "kept"
     refuses(cluster, old | {"ca": cluster.client["ca"]})

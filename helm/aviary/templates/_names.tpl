@@ -1,7 +1,27 @@
 {{/* Names and selectors are those of Bitnami's chart: Kubernetes cannot change them in a StatefulSet. */}}
 
+{{/* An alias names the objects, unless an earlier release of this chart has named them without it. Only the cluster knows that. */}}
 {{- define "aviary.name" -}}
-{{ .Values.nameOverride | default "zookeeper" | trunc 63 | trimSuffix "-" }}
+{{- $v := .Values }}
+{{- if not (or $v.nameOverride $v.fullnameOverride (has .Chart.Name (list "aviary" "zookeeper"))) }}
+{{- $namespace := include "aviary.namespace" . }}
+{{- $sets := lookup "apps/v1" "StatefulSet" $namespace "" }}
+{{- if not $sets }}
+{{- fail (printf "\n\n- with the alias %[1]s and without a cluster, set nameOverride. To keep the volumes of an earlier release of Aviary's chart: zookeeper. Otherwise: %[1]s" .Chart.Name) }}
+{{- end }}
+{{- $names := list }}
+{{- $taken := list }}
+{{- range concat ($sets.items | default list) ((lookup "v1" "PersistentVolumeClaim" $namespace "").items | default list) }}
+{{- $labels := .metadata.labels | default dict }}
+{{- if eq (get $labels "app.kubernetes.io/instance") $.Release.Name }}
+{{- $name := get $labels "app.kubernetes.io/name" }}
+{{- $names = append $names $name }}
+{{- if not (has (get (.metadata.annotations | default dict) "aviary/alias") (list "" $.Chart.Name)) }}{{ $taken = append $taken $name }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $_ := set $v "nameOverride" (ternary "zookeeper" .Chart.Name (and (has "zookeeper" $names) (not (has "zookeeper" $taken)) (not (has .Chart.Name $names)))) }}
+{{- end }}
+{{- $v.nameOverride | default "zookeeper" | trunc 63 | trimSuffix "-" }}
 {{- end }}
 
 {{- define "aviary.fullname" -}}

@@ -9,7 +9,8 @@
 {{/* (list $ CONTEXT): a security context. OpenShift chooses the user and the groups itself. */}}
 {{- define "aviary.securityContext" -}}
 {{- $context := omit (last .) "enabled" }}
-{{- if (first .).Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- $adapt := ((((first .).Values.global).compatibility).openshift).adaptSecurityContext | default "auto" }}
+{{- if or (eq $adapt "force") (and (eq $adapt "auto") ((first .).Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
 {{- toYaml (ternary $context dict (last .).enabled) }}
@@ -37,7 +38,19 @@ imagePullSecrets:
 image: {{ include "aviary.image" $root | quote }}
 imagePullPolicy: {{ $root.Values.image.pullPolicy }}
 securityContext: {{- include "aviary.securityContext" (list $root $root.Values.containerSecurityContext) | nindent 2 }}
-resources: {{- last . | default $root.Values.resources | default (dict "requests" (dict "cpu" "100m" "memory" "128Mi")) | toYaml | nindent 2 }}
+resources: {{- include "aviary.resources" . | nindent 2 }}
+{{- end }}
+
+{{/* (list $ RESOURCES). A preset has Bitnami's requests and limits of CPU and memory. */}}
+{{- define "aviary.resources" -}}
+{{- $v := (first .).Values }}
+{{- $usual := dict "requests" (dict "cpu" "100m" "memory" "128Mi") }}
+{{- $presets := dict "nano" "100m 128Mi 150m 192Mi" "micro" "250m 256Mi 375m 384Mi" "small" "500m 512Mi 750m 768Mi" "medium" "500m 1Gi 750m 1536Mi"
+  "large" "1 2Gi 1500m 3Gi" "xlarge" "1 3Gi 3 6Gi" "2xlarge" "1 3Gi 6 12Gi" }}
+{{- with get $presets (toString $v.resourcesPreset) }}{{ with split " " . }}
+{{- $usual = dict "requests" (dict "cpu" ._0 "memory" ._1) "limits" (dict "cpu" ._2 "memory" ._3) }}
+{{- end }}{{ end }}
+{{- last . | default $v.resources | default $usual | toYaml }}
 {{- end }}
 
 {{/* (list $ CLASS): the line for a storage class; "-" asks for a volume without one. */}}

@@ -25,6 +25,15 @@ spec:
   {{- end }}
 ---
 {{- end }}
+# The servers fetch the state of the backup here, for their metrics.
+apiVersion: v1
+kind: Service
+metadata: {{- include "aviary.metadata" (dict "root" $ "name" $name "component" "backup") | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {{- $selector | nindent 4 }}
+  ports: [{name: http-state, port: 8080}]
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "aviary.metadata" (dict "root" $ "name" $name "component" "backup") | nindent 2 }}
@@ -35,8 +44,11 @@ spec:
     matchLabels: {{- $selector | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "aviary.merged" (list $ $selector $.Values.commonLabels) | nindent 8 }}
+      labels: {{- include "aviary.merged" (list $ $selector .podLabels $.Values.commonLabels) | nindent 8 }}
       annotations:
+        {{- with .podAnnotations }}
+        {{- include "aviary.render" (list $ .) | nindent 8 }}
+        {{- end }}
         # What the backup must share with the servers. As an annotation, a change of it restarts the pod.
         aviary/config: {{ quote $config }}
         {{- if $isAuto }}
@@ -45,6 +57,11 @@ spec:
     spec:
       automountServiceAccountToken: false
       {{- include "aviary.podSettings" $ | nindent 6 }}
+      {{- if .remote }}
+      # The last object is complete only when its upload has finished.
+      terminationGracePeriodSeconds: 120
+      initContainers: {{- include "aviary.rcloneContainer" $ | nindent 8 }}
+      {{- end }}
       containers:
         - name: backup
           {{- include "aviary.containerSettings" (list $ .resources) | nindent 10 }}
@@ -53,9 +70,14 @@ spec:
             - sh
             - -c
             - |
+              mkdir -p /backup/state && httpd -p 8080 -h /backup/state
               trap 'kill $!; wait; exit' TERM
               while :; do
-                aviary backup /backup/zookeeper --keep={{ .keep }} --server={{ $server }} \
+                aviary backup /backup/zookeeper --keep={{ .keep }} --trial={{ .trial | default "1h" }} --server={{ $server }} \
+                  {{- if .remote }}
+                  --rotate={{ .rotate | default "5m" }} --command='/run/aviary/tools/rclone --config /run/aviary/rclone/rclone.conf rcat -- \
+                    "$REMOTE/`cat /run/aviary/record/identity 2>/dev/null || echo {{ include "aviary.namespace" $ }}.{{ include "aviary.fullname" $ }}`/$AVIARY_BACKUP_START.tar"' \
+                  {{- end }}
                   --config=/run/aviary/config/zoo.cfg --credential=/run/aviary/admin/credential &
                 wait
                 sleep 5 &
@@ -63,6 +85,11 @@ spec:
               done
           env:
             - {name: AVIARY_HOME, value: /backup/home}
+            - {name: AVIARY_BACKUP_NOTE, value: /backup/state/aviary-backup}
+            {{- with .remote }}
+            - {name: REMOTE, value: {{ trimSuffix "/" . | replace "$" "$$" | quote }}}
+            - {name: TMPDIR, value: /backup}
+            {{- end }}
             {{- if $isAuto }}
             - {name: AVIARY_CLIENT_CONFIGURATION, value: /run/aviary/tls/client.properties}
             {{- end }}
@@ -70,6 +97,10 @@ spec:
           readinessProbe: {exec: {command: [aviary, backup, --status, /backup/zookeeper]}, periodSeconds: 10, timeoutSeconds: 15}
           volumeMounts:
             - {name: backup, mountPath: /backup}
+            {{- if .remote }}
+            {{- include "aviary.rcloneMounts" $ | nindent 12 }}
+            - {name: record, mountPath: /run/aviary/record, readOnly: true}
+            {{- end }}
             - {name: config, mountPath: /run/aviary/config, readOnly: true}
             - {name: admin, mountPath: /run/aviary/admin, readOnly: true}
             {{- if $hasTLS }}
@@ -79,6 +110,15 @@ spec:
             - {name: tls-own, mountPath: /run/aviary/tls, readOnly: true}
             {{- end }}
       volumes:
+        {{- if .remote }}
+        {{- include "aviary.rcloneVolumes" $ | nindent 8 }}
+        # Each ensemble has a folder of its own. The key `members` lets the pod wait until the ensemble is founded.
+        - name: record
+          projected:
+            sources:
+              - configMap: {name: {{ include "aviary.fullname" $ }}-ensemble, items: [{key: members, path: members}]}
+              - configMap: {name: {{ include "aviary.fullname" $ }}-ensemble, items: [{key: identity, path: identity}], optional: true}
+        {{- end }}
         - {name: backup, persistentVolumeClaim: {claimName: {{ .existingClaim | default $name | quote }}}}
         - {name: config, downwardAPI: {items: [{path: zoo.cfg, fieldRef: {fieldPath: "metadata.annotations['aviary/config']"}}]}}
         - {name: admin, secret: {secretName: {{ include "aviary.adminSecret" $ | quote }}, items: [{key: credential, path: credential}]}}

@@ -4,7 +4,7 @@
 {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .service.port) "prometheus.io/path" "/metrics" }}
 apiVersion: v1
 kind: Service
-metadata: {{- include "aviary.metadata" (dict "root" $ "suffix" "-metrics" "component" "metrics" "annotations" (merge dict .service.annotations $scrape)) | nindent 2 }}
+metadata: {{- include "aviary.metadata" (dict "root" $ "suffix" "-metrics" "component" "metrics" "labels" .serviceMonitor.selector "annotations" (merge dict .service.annotations $scrape)) | nindent 2 }}
 spec:
   type: {{ .service.type }}
   # A server without a quorum has the most to tell.
@@ -20,7 +20,10 @@ metadata: {{- include "aviary.metadata" (dict "root" $ "component" "metrics" "na
 spec:
   namespaceSelector: {matchNames: [{{ quote $namespace }}]}
   selector:
-    matchLabels: {{- include "aviary.selector" (list $ "metrics") | nindent 6 }}
+    matchLabels: {{- include "aviary.merged" (list $ (include "aviary.selector" (list $ "metrics")) .selector) | nindent 6 }}
+  {{- with .jobLabel }}
+  jobLabel: {{ quote . }}
+  {{- end }}
   endpoints:
     - port: http-metrics
       path: /metrics
@@ -41,8 +44,9 @@ spec:
     - name: {{ $name }}
       rules: {{- toYaml .rules | nindent 8 }}
   {{- else }}
-  {{- /* Prometheus names the job after the service. */}}
-  {{- $.Files.Get "files/alerts.yml" | replace `job="zookeeper"` (printf `job="%s-metrics", namespace="%s"` $name $namespace) | fromYaml | toYaml | nindent 2 }}
+  {{- /* Prometheus names the job after the service, unless there is a jobLabel. */}}
+  {{- $label := ternary "job" "service" (empty $.Values.metrics.serviceMonitor.jobLabel) }}
+  {{- $.Files.Get "files/alerts.yml" | replace `job="zookeeper"` (printf `%s="%s-metrics", namespace="%s"` $label $name $namespace) | fromYaml | toYaml | nindent 2 }}
   {{- end }}
 {{- end }}{{ end }}
 {{- end }}{{ end }}

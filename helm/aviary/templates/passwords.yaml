@@ -11,6 +11,7 @@
 {{- $_ := set $secrets (printf "-%s-tls-pass" $kind) (dict "keystore-password" .keystorePassword "truststore-password" .truststorePassword) }}
 {{- end }}
 {{- end }}{{ end }}
+{{- with (.Values.rclone).config }}{{ $_ := set $secrets "-rclone" (dict "rclone.conf" .) }}{{ end }}
 {{- range $suffix, $passwords := $secrets }}
 ---
 apiVersion: v1

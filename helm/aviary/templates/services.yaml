@@ -8,7 +8,7 @@ kind: Service
 metadata: {{- include "aviary.metadata" (dict "root" . "annotations" $service.annotations) | nindent 2 }}
 spec:
   type: {{ $service.type }}
-  {{- range $key := list "clusterIP" "loadBalancerIP" "loadBalancerSourceRanges" "sessionAffinity" "sessionAffinityConfig" }}
+  {{- range $key := list "clusterIP" "loadBalancerIP" "loadBalancerSourceRanges" "sessionAffinity" "sessionAffinityConfig" "ipFamilyPolicy" "ipFamilies" }}
   {{- with get $service $key }}
   {{ $key }}: {{ toJson . }}
   {{- end }}
@@ -37,6 +37,9 @@ metadata: {{- include "aviary.metadata" (dict "root" . "name" (include "aviary.h
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
+  {{- range $key, $value := pick $service "ipFamilyPolicy" "ipFamilies" }}{{ if $value }}
+  {{ $key }}: {{ toJson $value }}
+  {{- end }}{{ end }}
   selector: {{- include "aviary.selector" (list . "zookeeper") | nindent 4 }}
   ports:
     {{- range $key, $target := $clients }}

@@ -2,15 +2,19 @@
 {{- $selector := include "aviary.selector" (list . "zookeeper") }}
 {{- $claims := dict "data" $v.persistence }}
 {{- if $v.dataLogDir }}{{ $_ := set $claims "data-log" $v.persistence.dataLogDir }}{{ end }}
+{{- $fetches := and ($v.restore).from (not (hasPrefix "/" $v.restore.from)) }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "aviary.metadata" (dict "root" .) | nindent 2 }}
+metadata: {{- include "aviary.metadata" (dict "root" . "annotations" (include "aviary.wishes" .)) | nindent 2 }}
 spec:
   replicas: {{ $v.replicaCount }}
   serviceName: {{ include "aviary.headless" . }}
   # No pod is ready before there is a quorum, so all must start at once.
   podManagementPolicy: Parallel
   updateStrategy: {{- toYaml $v.updateStrategy | nindent 4 }}
+  {{- range $key, $value := pick $v "minReadySeconds" "revisionHistoryLimit" }}
+  {{ $key }}: {{ int $value }}
+  {{- end }}
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template:
@@ -23,7 +27,7 @@ spec:
     spec:
       serviceAccountName: {{ include "aviary.serviceAccount" . }}
       automountServiceAccountToken: true
-      terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds | default (ternary 86400 120 (empty $v.sidecars)) | int }}
       {{- include "aviary.podSettings" . | nindent 6 }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (fromYaml $selector)) }}
       {{- if $v.affinity }}
@@ -47,8 +51,14 @@ spec:
           labelSelector:
             matchLabels: {{- $selector | nindent 14 }}
         {{- end }}
-      {{- with $v.initContainers }}
-      initContainers: {{- include "aviary.render" (list $ .) | nindent 8 }}
+      {{- if or $v.initContainers $fetches }}
+      initContainers:
+        {{- with $v.initContainers }}
+        {{- include "aviary.render" (list $ .) | nindent 8 }}
+        {{- end }}
+        {{- if $fetches }}
+        {{- include "aviary.rcloneContainer" . | nindent 8 }}
+        {{- end }}
       {{- end }}
       containers:
         - name: zookeeper
@@ -97,6 +107,9 @@ spec:
             - {name: tls-{{ $kind }}, mountPath: /run/aviary/tls-{{ $kind }}, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- if $fetches }}
+            {{- include "aviary.rcloneMounts" . | nindent 12 }}
+            {{- end }}
             {{- with $v.extraVolumeMounts }}
             {{- include "aviary.render" (list $ .) | nindent 12 }}
             {{- end }}
@@ -122,6 +135,9 @@ spec:
         {{- range $name, $_ := $claims }}
         - {name: {{ $name }}, emptyDir: {}}
         {{- end }}
+        {{- end }}
+        {{- if $fetches }}
+        {{- include "aviary.rcloneVolumes" . | nindent 8 }}
         {{- end }}
         {{- with $v.extraVolumes }}
         {{- include "aviary.render" (list $ .) | nindent 8 }}

@@ -13,7 +13,7 @@
   "args" "use `config` or `extraEnvVars`"
   "podAffinityPreset" "write it as `affinity`" }}
 {{- range $key, $reason := $refuse }}
-{{- if get $v $key }}{{ $wrong = append $wrong (printf "%s is not supported: %s" $key $reason) }}{{ end }}
+{{- if and (get $v $key) (ne (toJson (get $v $key)) `["/scripts/setup.sh"]`) }}{{ $wrong = append $wrong (printf "%s is not supported: %s" $key $reason) }}{{ end }}
 {{- end }}
 {{- if ($v.nodeAffinityPreset).type }}{{ $wrong = append $wrong "nodeAffinityPreset is not supported: write it as `affinity` or `nodeSelector`" }}{{ end }}
 {{- if regexMatch "(^|/)(bitnami[a-z]*/)?zookeeper$" $v.image.repository }}
@@ -29,6 +29,20 @@
 {{- if eq (include "aviary.serviceAccount" .) "default" }}
 {{- $wrong = append $wrong "the pods need a service account of their own, or every pod with the account `default` could read the administrator's password. Set serviceAccount.create=true, or name another account in serviceAccount.name" }}
 {{- end }}
+{{- if gt (len $name) 52 }}{{ $wrong = append $wrong (printf "the name %s has over 52 characters, so Kubernetes could create no pod. Set fullnameOverride" $name) }}{{ end }}
+{{- if and $v.tls.enabled (not (or $v.tls.auto $v.tls.client.enabled)) }}{{ $wrong = append $wrong "tls.enabled turns nothing on: set tls.auto=true, or tls.client for certificates of your own" }}{{ end }}
+{{- range $kind := list "client" "quorum" }}{{ if and (get ($v.service.tls | default dict) (print $kind "_enable")) (not (or $v.tls.auto (get $v.tls $kind).enabled)) }}
+{{- $wrong = append $wrong (printf "service.tls.%[1]s_enable is tls.%[1]s.enabled now" $kind) }}
+{{- end }}{{ end }}
+{{- if and (eq (toString $v.allowAnonymousLogin) "false") (not $v.tls.auto) (ne (toString $v.config.sessionRequireClientSASLAuth) "true") }}
+{{- $wrong = append $wrong "allowAnonymousLogin=false keeps no client out: set tls.auto=true, or auth.client with config.sessionRequireClientSASLAuth=true" }}
+{{- end }}
+{{- if ne (toString ($v.securityContext).enabled) "false" }}{{ range $key, $value := omit ($v.securityContext | default dict) "enabled" }}
+{{- if not (has (toJson $value) (list (get $v.podSecurityContext $key | toJson) (get $v.containerSecurityContext $key | toJson))) }}
+{{- $wrong = append $wrong (printf "securityContext.%s belongs below podSecurityContext or containerSecurityContext" $key) }}
+{{- end }}{{ end }}{{ end }}
+{{- if and ($v.restore).to (not $v.restore.from) }}{{ $wrong = append $wrong "restore.to needs restore.from" }}{{ end }}
+{{- if and $v.backup.remote (not $v.backup.enabled) }}{{ $wrong = append $wrong "backup.remote needs backup.enabled=true" }}{{ end }}
 {{- if $v.auth.enabled }}{{ $wrong = append $wrong "auth.enabled and its neighbors are below auth.client now" }}{{ end }}
 {{- with $v.auth.client }}{{ if and .enabled (not (and .serverUsers (or .existingSecret .serverPasswords))) }}
 {{- $wrong = append $wrong (printf "auth.client needs serverUsers, and existingSecret or serverPasswords. To keep generated passwords: kubectl annotate secret %s-client-auth helm.sh/resource-policy=keep, and name it as existingSecret" $name) }}

@@ -1,0 +1,36 @@
+{{/* The values of Bitnami's chart that are set and have no effect, one a line. */}}
+{{- define "aviary.ignored" -}}
+{{- $v := .Values }}
+{{- $unused := dict
+  "heapSize" "there is no Java heap; set `resources`"
+  "listenOnAllIPs" "a server always listens at all addresses of its pod"
+  "volumePermissions" "`podSecurityContext.fsGroup` gives the volumes to the server"
+  "diagnosticMode" "use `kubectl debug`"
+  "lifecycleHooks" "a server hands over and drains by itself"
+  "automountServiceAccountToken" "the pods always need their token" }}
+{{- range list "livenessProbe" "readinessProbe" "startupProbe" "customLivenessProbe" "customReadinessProbe" "customStartupProbe" }}
+{{- $_ := set $unused . "the order of a roll depends on the chart's own probes" }}
+{{- end }}
+{{- range $key, $reason := $unused }}{{ if hasKey $v $key }}
+{{ $key }} has no effect: {{ $reason }}.
+{{- end }}{{ end }}
+{{- if $v.image.debug }}
+image.debug has no effect: set `logLevel`.
+{{- end }}
+{{- if and $v.service.port (ne (int $v.service.port) (int $v.service.ports.client)) }}
+service.port has no effect: set `service.ports.client`.
+{{- end }}
+{{- end }}
+
+{{/* What the pods read from the annotations of their StatefulSet. A change of them restarts no pod. */}}
+{{- define "aviary.wishes" -}}
+{{- $v := .Values }}
+{{- $all := dict "restore-from" (($v.restore).from | default "" | trimSuffix "/") "restore-to" ($v.restore).to "own-password" $v.admin.existingSecret
+  "backup" (ternary (print (include "aviary.fullname" .) "-backup") "" $v.backup.enabled)
+  "alias" (ternary "zookeeper" .Chart.Name (eq .Chart.Name "aviary"))
+  "ignored" (include "aviary.ignored" . | trim | replace "\n" " ") }}
+{{- if hasKey $v "dnsCacheSeconds" }}{{ $_ := set $all "dns-cache-seconds" (toString $v.dnsCacheSeconds) }}{{ end }}
+{{- range $key, $value := $all }}{{ if $value }}
+aviary/{{ $key }}: {{ quote $value }}
+{{- end }}{{ end }}
+{{- end }}
