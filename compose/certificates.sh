@@ -7,6 +7,9 @@ set -eu
 directory=$1
 mkdir -p "$directory"
 cd "$directory"
+# Containers mount single files, so they need no right to the folder. No other user gets in.
+chmod 700 .
+umask 077
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 365 -subj "/CN=an authority" \
     -keyout ca.key -out ca.pem 2>/dev/null
@@ -20,4 +23,4 @@ sign() {
 sign server "DNS:zoo1,DNS:zoo2,DNS:zoo3,DNS:localhost,IP:127.0.0.1"
 sign client "DNS:client"
 # The containers' user is not the one who runs this.
-chmod 644 server.pem
+chmod 644 server.pem ca.pem

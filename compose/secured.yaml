@@ -25,23 +25,25 @@ x-server: &server
     ZOO_CFG_ssl_quorum_trustStore_location: /tls/ca.pem
     ZOO_ADMINSERVER_ENABLED: "no"
   healthcheck: {test: ["CMD", "aviary", "health", "--ready"], interval: 5s, timeout: 3s, retries: 3}
+x-key: &key {type: bind, source: "${TLS_DIRECTORY:-./tls}/server.pem", target: /tls/server.pem, read_only: true}
+x-ca: &ca {type: bind, source: "${TLS_DIRECTORY:-./tls}/ca.pem", target: /tls/ca.pem, read_only: true}
 
 services:
   zoo1:
     <<: *server
     hostname: zoo1
     ports: ["2281:2281"]
-    volumes: ["data1:/data", "datalog1:/datalog", "${TLS_DIRECTORY:-./tls}:/tls:ro"]
+    volumes: ["data1:/data", "datalog1:/datalog", *key, *ca]
   zoo2:
     <<: *server
     hostname: zoo2
     ports: ["2282:2281"]
-    volumes: ["data2:/data", "datalog2:/datalog", "${TLS_DIRECTORY:-./tls}:/tls:ro"]
+    volumes: ["data2:/data", "datalog2:/datalog", *key, *ca]
   zoo3:
     <<: *server
     hostname: zoo3
     ports: ["2283:2281"]
-    volumes: ["data3:/data", "datalog3:/datalog", "${TLS_DIRECTORY:-./tls}:/tls:ro"]
+    volumes: ["data3:/data", "datalog3:/datalog", *key, *ca]
 
 volumes:
   data1:

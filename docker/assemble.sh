@@ -38,7 +38,7 @@ fi
 
 mkdir -p "$root/bin" "$root/usr/local/bin" "$root/etc" "$root/conf" "$root/data" "$root/datalog" "$root/logs" \
     "$root/tmp" "$root/home/zookeeper" "$root/bitnami/zookeeper/data" "$root/var/lib/zookeeper/data" \
-    "$root/var/lib/zookeeper/log"
+    "$root/var/lib/zookeeper/log" "$root/backup" "$root/shared"
 # The program of a release has no symbols, and stays the same bytes.
 if readelf --sections --wide "$binary" | grep -q ' \.symtab '; then
     strip -o "$root/usr/local/bin/aviary" "$binary"
@@ -155,7 +155,7 @@ echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
 # Any user of group 0 may write, too: some clusters choose the user themselves. A new volume gets the owner and the mode
 # of the folder below it, so the folders of other images' volumes are here as well; they are used where one is mounted.
 chown -R 1000:0 "$root/conf" "$root/data" "$root/datalog" "$root/logs" "$root/home/zookeeper" "$root/bitnami" \
-    "$root/var/lib/zookeeper"
-chmod 775 "$root/conf" "$root/data" "$root/datalog" "$root/logs" "$root/bitnami" "$root/bitnami/zookeeper" \
+    "$root/var/lib/zookeeper" "$root/backup" "$root/shared"
+chmod 775 "$root/backup" "$root/shared" "$root/conf" "$root/data" "$root/datalog" "$root/logs" "$root/bitnami" "$root/bitnami/zookeeper" \
     "$root/bitnami/zookeeper/data" "$root/var/lib/zookeeper" "$root/var/lib/zookeeper/data" "$root/var/lib/zookeeper/log"
 chmod 1777 "$root/tmp"

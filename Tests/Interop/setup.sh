@@ -137,6 +137,7 @@ system_packages
 conda_program helm kubernetes-helm
 conda_program actionlint actionlint
 conda_program rclone rclone
+conda_program docker-compose docker-compose
 virtual_environment
 reference_server
 c_client

@@ -72,7 +72,7 @@ def layer(program: pathlib.Path, epoch: int) -> bytes:
 
 
 def pack(program: pathlib.Path, name: str, epoch: int, packed: pathlib.Path) -> pathlib.Path:
-    """Writes the archive `packed`. An engine that loads it calls the image `name`, as in aviary:1.0.0."""
+    """Writes the archive `packed`. An engine that loads it calls the image `name`, as in aviary:1.0.0, and aviary."""
     files: dict[str, bytes] = {}
 
     def blob(kind: str, content: bytes) -> dict[str, object]:
@@ -96,10 +96,11 @@ def pack(program: pathlib.Path, name: str, epoch: int, packed: pathlib.Path) -> 
     manifest = {"schemaVersion": 2, "mediaType": MEDIA + "manifest.v1+json", "config": config, "layers": layers}
     names = {"io.containerd.image.name": f"docker.io/library/{name}", "org.opencontainers.image.ref.name": name.partition(":")[2]}
     entry = blob("manifest.v1+json", encode(manifest)) | {"platform": system, "annotations": names}
-    files["index.json"] = encode({"schemaVersion": 2, "mediaType": MEDIA + "index.v1+json", "manifests": [entry]})
+    latest = {"io.containerd.image.name": f"docker.io/library/{name.partition(':')[0]}:latest", "org.opencontainers.image.ref.name": "latest"}
+    files["index.json"] = encode({"schemaVersion": 2, "mediaType": MEDIA + "index.v1+json", "manifests": [entry, entry | {"annotations": latest}]})
     files["oci-layout"] = encode({"imageLayoutVersion": "1.0.0"})
     # Docker without containerd's image store reads only this list.
-    files["manifest.json"] = encode([{"Config": config_path, "RepoTags": [name], "Layers": [layer_path]}])
+    files["manifest.json"] = encode([{"Config": config_path, "RepoTags": [name, name.partition(":")[0] + ":latest"], "Layers": [layer_path]}])
     with tarfile.open(packed, "w", format=tarfile.USTAR_FORMAT) as archive:
         for path in ("blobs", "blobs/sha256", *files):
             member = tarfile.TarInfo(path)

@@ -55,9 +55,78 @@ package enum ComposeFile {
             }
             text += try service(server, placed.servers[place], ports, variables)
         }
+        text += try backup(spec, placed)
         text += "\nvolumes:\n"
         for server in spec.servers { text += "  data\(server.id):\n  datalog\(server.id):\n" }
         return RenderedFile(name: "compose.yaml", text: text)
+    }
+
+    /// Names the keys of a spec that no compose file can honour; nil if it has none.
+    package static func note(on spec: EnsembleSpec) -> Message? {
+        func has<Value>(_ key: KeyPath<ServerSpec, Value?>) -> Bool {
+            spec.servers.contains { $0[keyPath: key] != nil }
+        }
+        let keys = [
+            ("repair", spec.repair != nil), ("supervise", spec.supervise == true),
+            ("zone", has(\.zone)), ("priority", has(\.priority)),
+            ("dataDir", has(\.dataDir)), ("dataLogDir", has(\.dataLogDir)),
+        ].filter(\.1).map(\.0)
+        guard !keys.isEmpty else { return nil }
+        return
+            "warning: compose cannot honour \(keys.joined(separator: ", ")). For these keys, write 'runtime: docker' "
+            ++ "into the spec, and type: \(run: .up, "SPEC")"
+    }
+
+    /// Returns the service for the key `backup`, or nothing.
+    ///
+    /// It reads the zoo.cfg of the first server, which has the members and their TLS.
+    private static func backup(_ spec: EnsembleSpec, _ placed: EnsembleSpec) throws(LauncherError)
+        -> String
+    {
+        guard let backup = spec.backup, let first = placed.servers.first else { return "" }
+        guard
+            spec.servers.count > 1
+                || spec.config.contains(ConfigEntry(key: "standaloneEnabled", value: "false"))
+        else {
+            throw LauncherError(
+                .wrong,
+                "no backup can follow a standalone server. Write 'standaloneEnabled: false' into config"
+            )
+        }
+        var words = ["--config=/data/zoo.cfg", "--trial=\(backup.trial ?? "1h")"]
+        for case (let name, let value?) in [
+            ("keep", backup.keep), ("command", backup.command), ("rotate", backup.rotate),
+        ] {
+            words.append("--\(name)=\(value)")
+        }
+        var mounts =
+            ["data\(first.id):/data:ro", "/tmp"]
+            + (try MountedFiles.paths(first, of: spec)).map { "\($0):\($0):ro" }
+        if let folder = backup.folder {
+            words.append("/backup")
+            mounts.append("\(folder):/backup")
+        }
+        let start =
+            (backup.folder == nil ? "" : "chown 1000 /backup && ")
+            + "exec gosu 1000 aviary backup \"$@\""
+        func list(_ words: [String]) -> String {
+            words.map(RenderText.quotedForExpansion).joined(separator: ", ")
+        }
+        let test =
+            backup.folder == nil ? ["NONE"] : ["CMD", "aviary", "backup", "--status", "/backup"]
+        return """
+              # It gives its folder to user 1000. A command needs an image that has its programs.
+              backup:
+                <<: *server
+                user: root
+                security_opt: ["label=disable"]
+                depends_on: [\(first.host)]
+                entrypoint: [\(list(["sh", "-c", start, "sh"]))]
+                command: [\(list(words))]
+                volumes: [\(list(mounts))]
+                healthcheck: {test: [\(list(test))], interval: 10s, timeout: 15s}
+
+            """
     }
 
     /// Returns the ports of a container that the engine publishes on this machine.

@@ -718,7 +718,7 @@ def test_secured_compose_file_accepts_only_clients_with_certificates(project, tm
     for parent in tmp_path.parents[:2]:
         parent.chmod(parent.stat().st_mode | 0o755)
     subprocess.run([str(FILES / "certificates.sh"), str(tls)], check=True, timeout=30)
-    tls.chmod(0o755)
+    assert not (tls.stat().st_mode | (tls / "client.pem").stat().st_mode) & 0o077
     text = re.sub(r"\n.*build: .*", "", (FILES / "secured.yaml").read_text()).replace("${TLS_DIRECTORY:-./tls}", str(tls))
     ports = {port: places.free_port() for port in (2281, 2282, 2283)}
     for port, free in ports.items():

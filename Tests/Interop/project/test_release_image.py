@@ -72,16 +72,13 @@ def loaded(engine, release):
     """The name of the released image after 'docker load'. An image that had the name before gets it back."""
     [archive] = release.glob("*.oci.tar")
     name = f"aviary:{archive.name.split('-')[1]}"
-    before = engine("images", "-q", name)
-    if before:
-        engine("tag", before, f"{engines.MARK}-before")
-    assert f"Loaded image: {name}" in engine("load", "-i", str(archive))
+    before = {each: engine("images", "-q", each) for each in (name, "aviary:latest")}
+    shown = engine("load", "-i", str(archive))
+    assert all(f"Loaded image: {each}" in shown for each in before)
     yield name
     engine.tidy()
-    engine("rmi", name)
-    if before:
-        engine("tag", before, name)
-        engine("rmi", f"{engines.MARK}-before")
+    for each, image in before.items():
+        engine(*(("tag", image, each) if image else ("rmi", each)))
 
 
 @pytest.mark.machine

@@ -1,4 +1,9 @@
 import ArgumentParser
+import Kubernetes
+import Messages
+import Reconciler
+import Runtimes
+import Specs
 
 /// The subcommand `aviary scale N`.
 struct ScaleCommand: AsyncParsableCommand {
@@ -27,10 +32,46 @@ struct ScaleCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             if let spec { throw try SpecFile.refusal(spec, for: "scale") }
+            if let own = options.ensemble.ownServer, own.address != nil {
+                return try await scale(own)
+            }
             try await options.change { desired, _ in
                 try desired.scale(to: count)
                 desired.noteCost(isCountAsked: true)
             }
         }
+    }
+
+    /// Changes the members of a compose ensemble, whose containers are NAME1, NAME2 and so on.
+    private func scale(_ own: ConfiguredServer) async throws {
+        if let pod = Pod.current {
+            throw LauncherError(
+                "the members follow the replicas: kubectl scale statefulset/\(pod.set) --replicas \(count)"
+            )
+        }
+        let present = try own.spec()
+        guard let shared = SharedVolume(), let first = present.servers.first(where: { $0.id == 1 }),
+            first.host.hasSuffix("1")
+        else {
+            throw LauncherError(
+                "only containers as those of compose/growing.yaml can be scaled: see CONTAINER.md")
+        }
+
+        var wanted = present
+        wanted.servers = (1...count).map { id in
+            var new = first
+            (new.id, new.host) = (id, "\(first.host.dropLast())\(id)")
+            return new
+        }
+        try shared.record(present)
+        let target = ChangeTarget.external(
+            authentication: try options.authentication() ?? own.authentication, roll: nil)
+        try await options.apply(
+            { try ChangeApplier(target, to: wanted, $0) }, name: wanted.name,
+            done: {
+                "\($0.probe.summary)\nDone: the members are \(wanted.servers.map(\.host).joined(separator: ", "))."
+            },
+            interrupted: { "interrupted between two steps. To continue, type the same again" })
+        try shared.record(wanted)
     }
 }

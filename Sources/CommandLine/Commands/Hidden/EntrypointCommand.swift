@@ -48,7 +48,8 @@ struct EntrypointCommand: AsyncParsableCommand {
     }
 
     private static func prepare(_ words: [String]) throws -> ContainerPlan {
-        try Container.prepare(words, subcommands: subcommands)
+        try Container.prepare(
+            words, subcommands: subcommands, adding: SharedVolume()?.variables() ?? [:])
     }
 
     func run() async throws {

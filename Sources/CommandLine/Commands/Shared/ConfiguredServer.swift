@@ -66,6 +66,7 @@ struct ConfiguredServer {
         guard address != nil else { return nil }
         if let pod = Pod.current { return pod.awaitCredential() }
         return ProcessEnvironment["AVIARY_CREDENTIAL"].flatMap { try? CredentialFile.read($0) }
+            ?? SharedVolume()?.authentication
     }
 
     /// Returns its members from its files, so that no quorum is needed.

@@ -63,7 +63,16 @@ struct RenderCommand: ParsableCommand {
         try Program.run {
             let read = try spec.map { try SpecFile.read($0) }
             let wanted = read ?? EnsembleSpec.local(name: "zookeeper", count: 3)
-            if let refusal = wanted.refusalOfOtherTools { throw LauncherError(.wrong, refusal) }
+            var rest = wanted
+            if form == .compose { rest.backup = nil }
+            if let refusal = rest.refusalOfOtherTools {
+                throw LauncherError(
+                    .wrong,
+                    refusal
+                        + (form == .compose
+                            ? ". With 'runtime: docker', the launcher starts the containers" : ""))
+            }
+            if form == .compose, let note = ComposeFile.note(on: wanted) { Program.note(note) }
             var options = RenderOptions(
                 authentication: try credential.flatMap { try ChangeOptions.authentication(in: $0) })
             // Without a tag, each start of a pod would ask a registry for the newest image.
