@@ -1,6 +1,7 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
     case answers, watches, disks, counters, certificates, files, acls, tree, memory, pod
+    case applications, clients
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -14,6 +15,9 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
         case .certificates: "a certificate expires within 30 days, or has expired"
         case .files: "the last start found damaged or missing data files"
         case .memory: "the tree is near the memory limit, where the leader refuses to let it grow"
+        case .applications: "an application is near its quota, or not protected yet"
+        case .clients:
+            "the certificate of a connected client expires within 30 days, or has expired"
         case .pod: "the pod cannot do all its work"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"

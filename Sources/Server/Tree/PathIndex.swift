@@ -48,6 +48,17 @@ struct PathIndex: Sendable {
     /// Returns the deepest member that is `path` or above it.
     func nearest(to path: Path) -> Path? {
         if isEmpty { return nil }
+        // With a few members, comparing costs less than hashing.
+        if members.count <= 8 {
+            var deepest: Path?
+            for list in members.values {
+                for member in list
+                where member.path.bytes.count > deepest?.bytes.count ?? 0
+                    && path.isWithin(member.path)
+                { deepest = member.path }
+            }
+            return deepest
+        }
         for step in PathIndex.steps(to: path).reversed() {
             if let found = member(step, of: path) { return found }
         }

@@ -6,6 +6,7 @@
  *   received: number | null, sent: number | null, latencyAverage: number | null, latencyMax: number | null,
  *   latencySum?: number | null, latencyCount?: number | null, znodes: number | null, watches: number | null,
  *   dataSize: number | null, uptime: number | null, syncAverage: number | null, console: string | null, memory?: number | null,
+ *   zone?: string | null, supervisorAgeSeconds?: number | null,
  *   diskFree?: number | null, certificateSecondsLeft?: number | null, backupLagSeconds?: number | null, backupTrialOk?: number | null,
  *   backupTrialAgeSeconds?: number | null }} Server
  * @typedef {{ code: string, severity: string, server: number | null, text: string, remedy: string | null, znodes?: string[] }} Finding
@@ -19,12 +20,12 @@
  *   cversion: number, aversion: number, owner: string | null, dataLength: number, childCount: number, data: string | null,
  *   acl: Access[] | null, children: Child[], next: string | null }} Znode
  * @typedef {{ id: string, server: number | null, address: string | null, timeout: number | null, idle: number | null,
- *   received: number | null, latencyAverage: number | null, ephemeralCount: number, ephemerals: string[],
+ *   received: number | null, latencyAverage: number | null, name?: string | null, ephemeralCount: number, ephemerals: string[],
  *   watchCount: number | null, watches: string[] | null }} Client
  * @typedef {{ name: string, session: string | null, address: string | null, since: number | null, label: string | null }} Member
  * @typedef {{ path: string, kind: string, count: number, members: Member[] }} Queue
  * @typedef {{ key: string | null, partner: string | null, requestsPerSecond: number, bytesPerSecond: number, timeShare: number,
- *   notificationsPerSecond: number, sessionsPerSecond: number, share: number, shareOf: string }} User
+ *   notificationsPerSecond: number, sessionsPerSecond: number, share: number, shareOf: string, quotaShare?: number }} User
  */
 
 /** The page is at /console, or behind a proxy under another path that ends so. */

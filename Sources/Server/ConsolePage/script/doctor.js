@@ -22,6 +22,19 @@ function merged(findings) {
   return [...equal.values()];
 }
 
+/**
+ * Returns the findings with each repair once: `resume 1 2` also stands for `resume 1` and `resume 2`.
+ * @param {Finding[][]} findings
+ */
+function withoutRepeatedRemedies(findings) {
+  const all = findings.flat(), words = (/** @type {Finding} */ { remedy }) => (remedy ?? '').replace(/\s+#.*/, '').split(' ');
+  const covers = (/** @type {Finding} */ wide, /** @type {Finding} */ narrow) => (
+    words(narrow).every((word) => words(wide).includes(word)) && words(wide).every((word) => /^\d+$/.test(word) || words(narrow).includes(word)));
+  const isRepeated = (/** @type {Finding} */ finding) => (
+    all.some((other, place) => covers(other, finding) && (!covers(finding, other) || place < all.indexOf(finding))));
+  return findings.map((equal) => equal.map((finding) => (isRepeated(finding) ? { ...finding, remedy: null } : finding)));
+}
+
 /** @param {Finding} finding */
 function sharedText(finding) {
   return finding.text.replace(new RegExp(`\\bserver ${finding.server}\\b`), 'the server');
@@ -32,7 +45,7 @@ function sharedText(finding) {
  * @param {Finding[][]} findings
  */
 function showFindings(parent, findings) {
-  match(parent, findings, (equal) => JSON.stringify(equal), (equal) => {
+  match(parent, withoutRepeatedRemedies(findings), (equal) => JSON.stringify(equal), (equal) => {
     const [first] = equal, severity = severityOf(first);
     const ids = [...new Set(equal.flatMap(({ server }) => server || []))], where = ids.length === 0 ? '' : ` – server${ids.length === 1 ? '' : 's'} ${listed(ids)}`;
     const heading = make('b', { 'data-health': { error: 'bad', warning: 'warn' }[severity] }, { error: 'Error', warning: 'Warning' }[severity] ?? 'Note', where);

@@ -54,6 +54,8 @@ function showOverview(state) {
     { label: 'Sync time', value: milliseconds(sync.value), detail: sync.detail, health: sync.value === null ? undefined : sync.value > 20 ? 'warn' : 'good' },
     certificateTile(state), backupTile(state),
   ];
+  const silence = extreme(state, 'supervisorAgeSeconds', 'least').value;
+  if (silence !== null) tiles.push({ label: 'Supervisor', value: silence < 120 ? 'runs' : 'silent', detail: `heartbeat ${duration(silence * 1000)} ago`, health: silence < 120 ? 'good' : 'warn' });
   match(byID('overview'), tiles, (tile) => JSON.stringify(tile), ({ label, value, detail = '', health }) => (
     make('li', {}, make('small', {}, label), make('b', { 'data-health': health }, value), make('small', {}, detail))));
 }

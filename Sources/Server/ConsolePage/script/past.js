@@ -63,7 +63,8 @@ function leaderships(servers, now) {
       last = leader;
     }
   }
-  return found;
+  // Servers hold their clients' requests through a short election, such as a planned move.
+  return found.filter(({ kind, from, to }) => kind !== 'outage' || to - from >= 500);
 }
 
 /**

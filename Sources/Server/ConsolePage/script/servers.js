@@ -37,7 +37,7 @@ function fillServer(row, server) {
       host.replaceChildren(target ? make('a', { href: target, title: 'Open the console of this server', rel: 'noreferrer' }, text) : text);
     }
   }
-  if (state) say(state, stateName(server));
+  if (state) say(state, server.zone ? `${stateName(server)}, zone ${plain(server.zone)}` : stateName(server));
   if (state) set(state, { 'data-health': serverHealth(server) });
   say(way, isLeader || isSilent(server) ? '–' : server.lag === null ? 'unknown' : server.lag === 0 ? 'up to date' : counted(server.lag, 'change'));
   const values = [count(server.connections), ratePerSecond(server), milliseconds(latencyNow(server)), bytes(server.diskFree), duration(server.uptime), release(server)];

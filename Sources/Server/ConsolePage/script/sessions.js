@@ -40,7 +40,7 @@ function sessionAddress(id) {
 
 /** @param {Client} client */
 function clientName(client) {
-  if (client.address !== null) return named(client.address);
+  if (client.address !== null) return named(client.name ? `${client.name} at ${client.address}` : client.address);
   return make('i', {}, isHiddenID(client.id) ? 'hidden' : 'not connected');
 }
 
@@ -49,7 +49,7 @@ function clientName(client) {
  * @param {string} text in small letters
  */
 function isFound(client, text) {
-  return [client.id, client.address ?? '', ...client.ephemerals, ...(client.watches ?? [])].some((each) => each.toLowerCase().includes(text));
+  return [client.id, client.address ?? '', client.name ?? '', ...client.ephemerals, ...(client.watches ?? [])].some((each) => each.toLowerCase().includes(text));
 }
 
 function narrow() {

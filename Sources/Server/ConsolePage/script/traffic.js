@@ -2,6 +2,7 @@
 
 const groups = {
   client: { column: 'Client', title: 'Clients' },
+  application: { column: 'Application', title: 'Applications' },
   path: { column: 'Path', title: 'Paths' },
   watch: { column: 'Watched path', title: 'Watches' },
   kind: { column: 'Request', title: 'Kinds of requests' },
@@ -23,7 +24,7 @@ function shareText(user) {
 function userName(user) {
   if (user.key === null) return make('i', {}, 'hidden');
   if (groupedBy === 'kind') return named(user.key);
-  if (groupedBy === 'client') return user.key.startsWith('hidden') ? named(user.key) : make('a', { href: address('sessions', [], { find: user.key }) }, named(user.key));
+  if (groupedBy === 'client' || groupedBy === 'application') return user.key.startsWith('hidden') ? named(user.key) : make('a', { href: address('sessions', [], { find: user.key }) }, named(user.key));
   return user.key.startsWith('/') ? znodeLink(user.key) : named(user.key);
 }
 
@@ -53,7 +54,8 @@ function userRow(user) {
 function fillUser(row, user) {
   const [first, share, ...cells] = Array.from(row.children);
   const partner = first?.querySelector('small'), part = share?.querySelector('rect + rect'), told = share?.querySelector('span');
-  if (partner) say(partner, user.partner === null ? '' : `mostly ${plain(user.partner)}`);
+  const details = [user.quotaShare === undefined ? [] : `${percent(user.quotaShare)} of its quota`, user.partner === null ? [] : `mostly ${plain(user.partner)}`];
+  if (partner) say(partner, details.flat().join(', '));
   if (part) set(part, { width: `${Math.min(100, user.share * 100).toFixed(1)}%` });
   if (told) say(told, shareText(user));
   const values = [figure(user.requestsPerSecond), bytes(user.bytesPerSecond), percent(user.timeShare), figure(user.notificationsPerSecond), figure(user.sessionsPerSecond)];

@@ -20,6 +20,7 @@ final class Accounting {
     /// Chooses the changes that notify clients.
     private var changes: CostSampler
     private var clients = HeavyHitters()
+    private var applications = HeavyHitters()
     private var connections = HeavyHitters()
     private var paths = HeavyHitters()
     private var watches = HeavyHitters()
@@ -103,6 +104,7 @@ final class Accounting {
         let request = UsageSubject.request(type, path)
         clients.add(usage, weight: share, to: client, with: request)
         connections.add(usage, weight: share, to: connection.usageSubject, with: request)
+        applications.add(usage, weight: share, to: connection.usageApplication, with: request)
         kinds.add(usage, weight: share, to: .kind(type), with: client)
         guard let path else { return }
         paths.add(usage, weight: share, to: .path(path), with: client)
@@ -176,6 +178,7 @@ final class Accounting {
         // After 1000 steps nothing is left.
         for _ in 0..<min(steps, 1000) { factor *= Accounting.stepFactor }
         total *= factor
+        applications.age(by: factor, newSeconds: newSeconds)
         clients.age(by: factor, newSeconds: newSeconds)
         connections.age(by: factor, newSeconds: newSeconds)
         paths.age(by: factor, newSeconds: newSeconds)
@@ -196,6 +199,7 @@ final class Accounting {
         total *= 1 / Accounting.seconds
         let table =
             switch view {
+            case .application: applications
             case .client: clients
             case .connection: connections
             case .path: paths

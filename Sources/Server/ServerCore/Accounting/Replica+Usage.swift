@@ -1,5 +1,6 @@
 import AviaryJute
 package import AviaryRecords
+import Configuration
 import Formats
 import Tree
 
@@ -25,10 +26,16 @@ extension Replica {
             case .request(let type, let path?) where path.isValid:
                 return "\(type.name) \(shown(path))"
             case .request(let type, _): return type.name
-            case .client, .connection, .session: return isAdministrator ? subject.address : nil
+            case .application, .client, .connection, .session:
+                return isAdministrator ? subject.address : nil
             }
         }
         let delays = delays(by: view)
+        // An idle application has a row too.
+        let shares = quotaShares
+        let named = (view == .application && isAdministrator ? policy.applications.all : []).map {
+            UsageReport.Row(key: $0.name, partner: nil, usage: Usage(), quota: shares[$0.name])
+        }
         return UsageReport(
             rows.compactMap { row, load in
                 // Clients can ask for anything. Only a path that a znode can have is safe in a log.
@@ -36,7 +43,7 @@ extension Replica {
                 return UsageReport.Row(
                     key: text(row.subject), partner: row.partner.flatMap(text), usage: row.usage,
                     load: load, delay: delays[row.subject] ?? 0)
-            }, total: total)
+            } + named, total: total)
     }
 
     /// Returns the longest recent wait of each delayed client or connection.
@@ -133,6 +140,7 @@ extension UsageSubject {
         case .client(let address): AddressCredential.text(of: address)
         case .connection(let address, let port): "\(AddressCredential.text(of: address)):\(port)"
         case .session(let session): session == .none ? "the ensemble itself" : "session \(session)"
+        case .application(let name): name
         case .path, .kind, .request: nil
         }
     }
@@ -148,7 +156,8 @@ extension UsageReport.Row {
                 JSONValue.Field("share_of", .string("\(shareOf)")),
                 JSONValue.Field("load", .formatted("\((load * 1e6).rounded() / 1e6)")),
                 JSONValue.Field("delayed_ms", .number(delay)),
-            ] + usage.fields)
+            ] + usage.fields
+        ).setting("quota_share", quota.map { .formatted($0.rounded3) })
     }
 }
 

@@ -16,6 +16,8 @@ package struct UsageReport: Equatable, Sendable {
         package var load: Double
         /// The longest wait of a client for its turn in the last seconds, in milliseconds.
         package var delay: Int64
+        /// The used part of an application's quota; nil if it has none.
+        package var quota: Double?
         /// The share of the total in the figure that matters most.
         package fileprivate(set) var share = 0.0
         /// The share for monitoring: a part of a light load counts less.
@@ -25,9 +27,10 @@ package struct UsageReport: Equatable, Sendable {
 
         /// Creates a row; `load` is nil if an earlier release does not tell it.
         package init(
-            key: String?, partner: String?, usage: Usage, load: Double? = nil, delay: Int64 = 0
+            key: String?, partner: String?, usage: Usage, load: Double? = nil, delay: Int64 = 0,
+            quota: Double? = nil
         ) {
-            self.delay = delay
+            (self.delay, self.quota) = (delay, quota)
             self.key = key
             self.partner = partner
             self.usage = usage
@@ -67,6 +70,7 @@ package struct UsageReport: Equatable, Sendable {
             } else {
                 joined[place].usage += row.usage
                 joined[place].load += row.load
+                joined[place].quota = joined[place].quota ?? row.quota
                 joined[place].delay = max(joined[place].delay, row.delay)
             }
             partners[place][row.partner, default: 0] += row.usage.weight(in: total)

@@ -5,6 +5,8 @@ import AviaryRecords
 
 /// The tables of the accounting.
 package enum UsageView: String, CaseIterable, Sendable {
+    /// By the application, login or certificate of the client; without one, by its address.
+    case application
     /// By the address of the client.
     case client
     /// By the address and port of the client.
@@ -24,6 +26,7 @@ enum UsageSubject: Hashable, Sendable {
     case connection([UInt8], port: UInt16)
     /// The session of a client that is connected to another server.
     case session(SessionID)
+    case application(String)
     case path(Path)
     case kind(OpCode)
     /// A kind of request, and its znode if it has one.
@@ -31,6 +34,7 @@ enum UsageSubject: Hashable, Sendable {
 }
 
 extension Connection {
+    var usageApplication: UsageSubject { name.map(UsageSubject.application) ?? usageClient }
     var usageClient: UsageSubject { .client(address) }
     var usageSubject: UsageSubject { .connection(address, port: port) }
 }

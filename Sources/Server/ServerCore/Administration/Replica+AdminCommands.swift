@@ -22,6 +22,10 @@ extension Replica {
         if command == .connections, isAdministrator, let number = parameters["records"] {
             return AdminAnswer(recordFields(from: Int64(number) ?? 0))
         }
+        if command == .connections, parameters["identities"] != nil {
+            return AdminAnswer(
+                isAdministrator ? identityFields : [JSONValue.Field("policy", .null)])
+        }
         if command.showsSessions {
             let names = SessionNames(secret: isAdministrator ? nil : seed)
             let seesAll = isAdministrator || !settings.access.reservesAdministration

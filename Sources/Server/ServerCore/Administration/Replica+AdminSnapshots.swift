@@ -163,6 +163,7 @@ extension Replica {
         preparation.pending = PendingChanges()
         if !membership.members.isEmpty { database.replaceMembership(by: membership, now) }
         checkLargeZnodes()
+        readPolicy()
         try saveSnapshot(zxid)
         guard let status = peer?.status else {
             writes.lastZxid = zxid

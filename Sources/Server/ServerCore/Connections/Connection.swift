@@ -1,6 +1,7 @@
 import AviaryDigestMD5
 import AviaryJute
 import AviaryRecords
+import Configuration
 import DequeModule
 import Quorum
 
@@ -113,6 +114,11 @@ final class Connection {
     /// The lease; only in an ensemble, and while the session may have ephemeral znodes.
     var lease: SessionLease?
     var credentials: [Identity]
+    var certificate: ClientCertificate?
+    /// Whether the present `AccessPolicy` has admitted the client.
+    var isAdmitted = false
+    /// Its application, or else its login; it is known from the first request on.
+    var name: String?
     /// The state of a login with DIGEST-MD5; nil before the first token.
     var login: DigestMD5Exchange?
     var kerberos = KerberosProgress.notBegun

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Storage
 
 // Tells where the clients of sessions come from. The log of transactions has only the numbers of
@@ -25,7 +26,10 @@ extension Replica {
         _ event: ClientRecord.Event, _ connection: Connection, at time: Int64
     ) -> ClientRecord {
         let address = connection.credentials.first { $0.scheme == "ip" }?.id ?? ""
-        let proved = connection.credentials.filter { $0.scheme != "ip" }
+        var proved = connection.credentials.filter { $0.scheme != "ip" }
+        if let application = policy.application(of: proved) {
+            proved.insert(Identity(scheme: "application", id: ByteString(application.name)), at: 0)
+        }
         return ClientRecord(
             time: time, event: event, session: connection.session,
             client: Endpoint(host: address, port: connection.port),

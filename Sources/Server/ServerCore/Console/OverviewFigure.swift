@@ -1,6 +1,6 @@
 /// A figure of the console's overview that not every server has; the raw value is its name in JSON.
 package enum OverviewFigure: String, CaseIterable, Sendable {
-    case memory, diskFree, certificateSecondsLeft
+    case memory, diskFree, certificateSecondsLeft, supervisorAgeSeconds
     case backupLagSeconds, backupTrialOk, backupTrialAgeSeconds
 
     /// The figures that are metrics, by their names.
@@ -8,6 +8,7 @@ package enum OverviewFigure: String, CaseIterable, Sendable {
         "disk_free_bytes": .diskFree, "certificate_seconds_left": .certificateSecondsLeft,
         "backup_lag_seconds": .backupLagSeconds, "backup_trial_ok": .backupTrialOk,
         "backup_trial_age_seconds": .backupTrialAgeSeconds,
+        "supervisor_heartbeat_age_seconds": .supervisorAgeSeconds,
     ]
 
     /// Finds the figures among the metrics; of two disks, the fuller one counts.

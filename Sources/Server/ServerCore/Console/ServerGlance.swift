@@ -19,6 +19,7 @@ package struct ServerGlance: Equatable, Sendable {
     package var state: State?
     package var leader: ServerID?
     package var version: String?
+    package var zone: String?
     package var zxid: Zxid?
     package var connections: Int64?
     package var outstanding: Int64?
@@ -63,6 +64,7 @@ extension Replica {
         }
         glance.version = settings.description.version
         glance.zxid = lastZxid
+        glance.zone = settings.zone
         glance.connections = Int64(clients.count)
         glance.outstanding = Int64(load.count)
         glance.received = statistics.packetsReceived

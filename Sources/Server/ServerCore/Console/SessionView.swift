@@ -20,6 +20,8 @@ package struct SessionView: Equatable, Sendable {
 package struct ConnectionView: Equatable, Sendable {
     /// The address and port of the client; nil if they are only for administrators.
     package var address: String?
+    /// The client's application or login; only administrators see it.
+    package var name: String?
     /// The time since the client was last heard, in milliseconds.
     package var idle: Int64
     /// The number of requests.
@@ -32,10 +34,11 @@ package struct ConnectionView: Equatable, Sendable {
 
     /// Creates a connection that another server has reported.
     package init(
-        address: String?, idle: Int64, received: Int64, latencyAverage: Double, watchCount: Int,
+        address: String?, name: String? = nil, idle: Int64, received: Int64, latencyAverage: Double,
+        watchCount: Int,
         watches: [Path]
     ) {
-        self.address = address
+        (self.address, self.name) = (address, name)
         self.idle = idle
         self.received = received
         self.latencyAverage = latencyAverage
@@ -104,6 +107,7 @@ extension Replica {
         }
         return ConnectionView(
             address: "\(host):\(connection.port)",
+            name: name(of: connection),
             idle: max(0, now.monotonicMilliseconds - connection.heardAt),
             received: figures.received, latencyAverage: Double(figures.latency.average) ?? 0,
             watchCount: watched.count, watches: watched.paths.filter { visibility.path($0) == $0 })

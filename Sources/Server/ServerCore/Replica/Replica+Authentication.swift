@@ -61,7 +61,7 @@ extension Replica {
         guard all.count <= Replica.identityCountMax, size <= Replica.identitiesSizeMax else {
             return false
         }
-        connection.credentials = all
+        (connection.credentials, connection.isAdmitted) = (all, false)
         if connection.state == .established, new.contains(where: { $0.scheme != "ip" }) {
             record(.authenticated, connection)
         }
@@ -127,8 +127,12 @@ extension Replica {
     /// Whether the client has authenticated as the settings require.
     ///
     /// If not, it gets an error and is disconnected.
-    func isAdmitted(_ xid: Xid, _ connection: Connection) -> Bool {
-        if access.admits(connection.credentials) { return true }
+    func isAdmitted(
+        _ xid: Xid, _ type: OpCode, _ reader: borrowing JuteReader, _ connection: Connection
+    ) -> Bool {
+        if access.admits(connection.credentials), policyAdmits(type, reader, connection) {
+            return true
+        }
         refuse(xid, .sessionClosedRequireAuth, connection)
         return false
     }

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+package import Configuration
 import DequeModule
 import Storage
 import Tree
@@ -53,14 +54,16 @@ extension Replica {
 
     /// Records that the TLS handshake of a connection is complete.
     ///
-    /// `subject`: the subject of the client's certificate, which the driver has verified; nil if
+    /// `certificate`: the client's certificate, which the driver has verified; nil if
     /// the client sent none.
-    package func clientSecured(_ id: ConnectionID, subject: String?, _ now: Moment) {
+    package func clientSecured(_ id: ConnectionID, certificate: ClientCertificate?, _ now: Moment) {
         self.now = now
         guard let connection = clients[id] else { return }
         connection.isSecure = true
-        guard let subject else { return }
-        for identity in access.identities(ofSubject: subject)
+        guard let certificate else { return }
+        connection.certificate = certificate
+        if closeIfRevoked(connection) { return }
+        for identity in access.identities(ofSubject: certificate.subject)
         where !connection.credentials.contains(identity) {
             connection.credentials.append(identity)
         }

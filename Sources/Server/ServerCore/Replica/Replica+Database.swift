@@ -41,6 +41,7 @@ extension Replica {
         noteLoggedMembership()
         installConfiguration(membership)
         checkLargeZnodes()
+        readPolicy()
         return report
     }
 
@@ -185,6 +186,7 @@ extension Replica {
         preparation.pending = PendingChanges()
         installConfiguration(membership)
         checkLargeZnodes()
+        readPolicy()
         peer?.snapshotLoaded(loaded.isComplete, now: now.monotonicMilliseconds)
     }
 
@@ -197,6 +199,7 @@ extension Replica {
         do throws(UnreadableTransaction) {
             sessions.replace(by: try database.extend(sessions.timeouts, by: proposals))
             checkLargeZnodes()
+            readPolicy()
         } catch {
             // The quorum peer checked that the proposals are readable when they arrived.
             fail(1, "Transaction \(error.zxid) cannot be read")

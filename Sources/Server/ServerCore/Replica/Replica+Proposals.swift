@@ -1,6 +1,7 @@
 import AviaryJute
 import AviaryMutants
 package import AviaryRecords
+import Configuration
 import Quorum
 import Storage
 import Tree
@@ -170,6 +171,7 @@ extension Replica {
         compareDigest(transaction)
         if tree.hasLargeZnodes { checkLargeZnodes() }
         if preparation.room.sizeMax != .max { watchGrowth(applied.events) }
+        if applied.events.contains(where: { $0.path == AccessPolicy.path }) { readPolicy() }
         fireWatches(applied.events, of: header)
         preparation.pending.applied(header.zxid)
         if !(Mutant.survivorSentAgain.isOn && hold.isActive) { answerWrite(transaction, applied) }

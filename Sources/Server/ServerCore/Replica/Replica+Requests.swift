@@ -18,7 +18,9 @@ extension Replica {
         if connection.dialect == .unknown { chooseDialect(type, reader, connection) }
         let isKeeper = connection.dialect == .keeper
         if type != .auth, type != .sasl {
-            guard isAdmitted(xid, connection), touch(connection) else { return }
+            guard connection.isAdmitted || isAdmitted(xid, type, reader, connection),
+                touch(connection)
+            else { return }
             if !isKeeper, type.isExtendedWrite { return refuse(xid, type, connection) }
             if isReadOnly, refuseInReadOnlyMode(xid, type, connection) { return }
             if hasWaitedTooLong(type, connection) {

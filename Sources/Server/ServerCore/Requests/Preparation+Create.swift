@@ -17,9 +17,9 @@ extension Preparation {
         guard !path.containsNUL, let parentPath = path == .root ? .root : path.parent else {
             throw .badArguments
         }
-        let acl = try access.fixUp(request.acl, credentials: context.credentials)
+        let asked = try access.fixUp(request.acl, credentials: context.credentials)
         guard var parent = pending.znode(parentPath, in: context.tree) else { throw .noNode }
-        try access.require(.create, acl: parent.acl, credentials: context.credentials)
+        try require(.create, for: mode.isSequential ? nil : path, below: parent, context)
         let sequence = parent.stat.cversion
         if mode.isSequential { path = path.appending(sequence: sequence) }
         guard path.isValid else { throw .badArguments }
@@ -30,6 +30,7 @@ extension Preparation {
         let dataCount = request.data?.count ?? 0
         try checkQuota(of: path, bytes: Int64(dataCount), count: 1, context)
 
+        let acl = confined(asked, at: path)
         let parentCVersion = sequence &+ 1
         let body = TransactionBody.create(
             CreateTransaction(

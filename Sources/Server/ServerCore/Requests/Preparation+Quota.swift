@@ -1,9 +1,10 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // Quotas, checked against the committed usage. A hard limit refuses a write, a soft limit only logs
-// a warning. Without `enforceQuota` no limit is checked, but the usage is still counted.
+// a warning. Without `enforceQuota` only applications' limits are checked, but all usage is counted.
 
 extension Preparation {
     /// Throws if the write exceeds a hard limit.
@@ -14,7 +15,9 @@ extension Preparation {
         of path: Path, bytes: Int64, count: Int64, _ context: Context
     ) throws(ErrorCode) {
         let tree = context.tree
-        guard enforcesQuotas, let quota = tree.quotaPath(covering: path),
+        let grows = bytes > 0 || count > 0
+        guard enforcesQuotas || grows && policy.owner(of: path)?.quota != nil,
+            let quota = tree.quotaPath(covering: path),
             let limitsIndex = tree.find(QuotaPaths.limits(of: quota))
         else { return }
         guard let limits = tree.quotaText(at: limitsIndex) else { throw .marshallingError }

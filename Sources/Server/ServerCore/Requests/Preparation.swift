@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 /// Turns a client's write into its transaction, or into the error that refuses it.
@@ -10,6 +11,7 @@ struct Preparation {
     /// The state of the tree after all proposed transactions.
     var pending = PendingChanges()
     var access: AccessControl
+    var policy = AccessPolicy()
     /// Whether clients may create TTL znodes.
     let extendedTypesEnabled: Bool
     /// Whether the membership may change.
@@ -107,7 +109,7 @@ struct Preparation {
             throw .badArguments
         }
         let parent = try existing(parentPath, context)
-        try require(.delete, on: parent, context)
+        try require(.delete, for: path, below: parent, context)
         let znode = try existing(path, context)
         _ = try next(znode.stat.version, expected: version)
         guard znode.childCount == 0 else { throw .notEmpty }
@@ -173,7 +175,7 @@ struct Preparation {
         _ path: Path?, _ acl: [ACL]?, _ version: Int32, _ context: Context
     ) throws(ErrorCode) -> TransactionBody {
         guard let path, path.isValid else { throw .badArguments }
-        let fixed = try access.fixUp(acl, credentials: context.credentials)
+        let fixed = confined(try access.fixUp(acl, credentials: context.credentials), at: path)
         var znode = try existing(path, context)
         try require(.admin, on: znode, context)
         znode.stat.aversion = try next(znode.stat.aversion, expected: version)

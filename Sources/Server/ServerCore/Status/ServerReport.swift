@@ -43,7 +43,9 @@ struct ServerReport {
     var warnings: EarlyWarnings { server.warnings }
     var standingWarnings: [(kind: String, all: [StandingWarning])] { server.standingWarnings }
     /// The texts that the doctor reads: warnings and digests.
-    var doctorSamples: [MetricSample] { server.warningSamples + server.digestSamples }
+    var doctorSamples: [MetricSample] {
+        server.warningSamples + server.digestSamples + server.rootSamples
+    }
     var disks: [String: DiskForecast] { server.disks }
     var spans: (sent: Int64, dropped: Int64) { server.spans }
 

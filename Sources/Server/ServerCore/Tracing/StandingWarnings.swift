@@ -48,7 +48,9 @@ extension Replica {
         }
         let tree = StandingWarning("its tree differs from the leader's", isError: true)
         return [
-            ("acls", acls), ("answers", answerWarnings), ("certificates", warnings.certificates),
+            ("acls", acls), ("answers", answerWarnings), ("applications", applicationWarnings),
+            ("certificates", warnings.certificates),
+            ("clients", clientCertificateWarnings),
             ("counters", counterWarnings), ("disks", diskWarnings),
             ("files", warnings.fileProblems.map { StandingWarning($0) }),
             ("memory", memoryWarnings),

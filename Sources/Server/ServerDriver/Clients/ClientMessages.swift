@@ -1,3 +1,4 @@
+import Configuration
 import NIOCore
 import ServerCore
 
@@ -12,7 +13,7 @@ enum ClientEvent: Sendable {
     /// The handshake has begun or ended its wait for a thread.
     case handshakeWaits(Bool)
     case handshakeFailed(reason: String)
-    case secured(subject: String?)
+    case secured(certificate: ClientCertificate?)
     /// So many more bytes of replies have left the process.
     case sent(Int)
     /// The answer to `trace`.

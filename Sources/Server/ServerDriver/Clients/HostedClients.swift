@@ -1,4 +1,5 @@
 import Certificates
+import Configuration
 import NIOCore
 import ServerCore
 
@@ -135,10 +136,10 @@ final class HostedClients: ClientEventSink {
                     "the client at \(client.address?.host ?? "?")", reason,
                     now: now.monotonicMilliseconds)
                 if let line { host.serverLog.write(.warning, line) }
-            case .secured(let subject):
+            case .secured(let certificate):
                 client.isShakingHands = false
                 replica.metrics.outstandingHandshakes -= 1
-                replica.clientSecured(id, subject: subject, now)
+                replica.clientSecured(id, certificate: certificate, now)
             case .ended:
                 // A delay must not cost the client its last requests, such as the close of its session.
                 client.hasEnded = true

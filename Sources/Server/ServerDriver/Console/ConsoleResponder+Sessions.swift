@@ -92,7 +92,7 @@ extension ConsoleResponder {
         return MemberSessions.answer(
             views.enumerated().compactMap { place, view in
                 guard var connection = view.connection else { return nil }
-                if !caller.isAdministrator { connection.address = nil }
+                if !caller.isAdministrator { (connection.address, connection.name) = (nil, nil) }
                 return (place, connection)
             })
     }
@@ -226,6 +226,7 @@ extension ConnectionView? {
     fileprivate func fields(isAdministrator: Bool) -> [JSONValue.Field] {
         [
             JSONValue.Field("address", isAdministrator ? JSONValue(self?.address) : .null),
+            JSONValue.Field("name", isAdministrator ? JSONValue(self?.name) : .null),
             JSONValue.Field("idle", JSONValue(self.map { Int($0.idle) })),
             JSONValue.Field("received", JSONValue(self.map { Int($0.received) })),
             JSONValue.Field("latencyAverage", JSONValue(self?.latencyAverage)),

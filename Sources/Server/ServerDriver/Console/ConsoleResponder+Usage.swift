@@ -127,7 +127,7 @@ extension UsageReport {
                 Row(
                     key: row.key.flatMap(name), partner: row.partner.flatMap(name),
                     usage: row.usage,
-                    load: row.load)
+                    load: row.load, quota: row.quota)
             }, total: total)
     }
 
@@ -181,6 +181,6 @@ extension UsageReport.Row {
             "notificationsPerSecond": .decimal(usage[.notifications]),
             "sessionsPerSecond": .decimal(usage[.sessions]), "share": .decimal(share),
             "shareOf": .string("\(shareOf)"),
-        ])
+        ]).setting("quotaShare", quota.map(JSONValue.decimal))
     }
 }

@@ -181,8 +181,9 @@ final class ConsoleResponder: Sendable {
         let address =
             settings.trustsForwardedFor
             ? request.forwardedAddress ?? request.address : request.address
-        let subject = request.subject
+        let certificate = request.certificate
         let (caller, isServed, ownNames) = try await ask { replica, _ in
+            let subject = replica.subject(of: certificate)
             let identities = replica.identities(
                 header: header, address: address, subject: subject)
             let isAdministrator = replica.isAdministrator(

@@ -76,7 +76,8 @@ struct MemberSessions: Sendable {
                 found.map { place, view in
                     .fields([
                         "place": .integer(place), "address": JSONValue(view.address),
-                        "idle": .integer(Int(view.idle)), "received": .integer(Int(view.received)),
+                        "name": JSONValue(view.name), "idle": .integer(Int(view.idle)),
+                        "received": .integer(Int(view.received)),
                         "latencyAverage": .decimal(view.latencyAverage),
                         "watchCount": .integer(view.watchCount),
                         "watches": .list(view.watches.map { .string($0.description) }),
@@ -94,7 +95,7 @@ struct MemberSessions: Sendable {
                 place,
                 ConnectionView(
                     address: element["address"]?.string,
-                    idle: Int64(element["idle"]?.integer ?? 0),
+                    name: element["name"]?.string, idle: Int64(element["idle"]?.integer ?? 0),
                     received: Int64(element["received"]?.integer ?? 0),
                     latencyAverage: element["latencyAverage"]?.number ?? 0,
                     watchCount: element["watchCount"]?.integer ?? 0,

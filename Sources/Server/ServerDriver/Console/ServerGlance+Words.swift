@@ -50,6 +50,7 @@ extension ServerGlance {
         state = value["state"]?.string.flatMap { State(rawValue: $0) }
         leader = number("leader").map { ServerID($0) }
         version = value["version"]?.string
+        zone = value["zone"]?.string
         zxid = value["zxid"]?.string.flatMap { text in
             UInt64(text.dropFirst(2), radix: 16).map { Zxid(Int64(bitPattern: $0)) }
         }
@@ -93,6 +94,7 @@ extension ServerGlance {
         return [
             JSONValue.Field("state", JSONValue(state?.rawValue)),
             JSONValue.Field("version", JSONValue(version)),
+            JSONValue.Field("zone", JSONValue(zone)),
             JSONValue.Field("zxid", JSONValue(zxid?.description)),
             field("connections", connections), field("outstanding", outstanding),
             field("received", received), field("sent", sent),

@@ -179,20 +179,20 @@ final class AdminResponder: HTTPResponder {
     private func authorize(_ request: HTTPRequest) -> AdminAnswer? {
         host.value.replica.authorize(
             header: request.headers.first(name: "Authorization"), address: address(of: request),
-            subject: request.subject)
+            subject: host.value.replica.subject(of: request.certificate))
     }
 
     /// Whether the client may see session ids, with which it could take over a session.
     private func isAdministrator(_ request: HTTPRequest) -> Bool {
         host.value.replica.isAdministrator(
             header: request.headers.first(name: "Authorization"), address: address(of: request),
-            subject: request.subject)
+            subject: host.value.replica.subject(of: request.certificate))
     }
 
     private func identities(of request: HTTPRequest) -> [Identity] {
         host.value.replica.identities(
             header: request.headers.first(name: "Authorization"), address: address(of: request),
-            subject: request.subject)
+            subject: host.value.replica.subject(of: request.certificate))
     }
 
     /// Returns the client's address.

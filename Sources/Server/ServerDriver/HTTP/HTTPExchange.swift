@@ -1,3 +1,4 @@
+import Configuration
 import Formats
 import NIOCore
 import NIOHTTP1
@@ -22,8 +23,8 @@ struct HTTPRequest: Sendable {
     var ownAddress: [UInt8]?
     /// Whether the request came over TLS.
     var isSecure = false
-    /// The subject of the client's certificate; nil if it showed none.
-    var subject: String?
+    /// The client's certificate; nil if it showed none.
+    var certificate: ClientCertificate?
 
     init(_ head: HTTPRequestHead) {
         self.method = head.method

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import NIOCore
 import NIOHTTP1
 import NIOTLS
@@ -14,7 +15,7 @@ final class HTTPHandler: ChannelInboundHandler {
     /// Whether there are so many connections that this one may only send health probes.
     private let isCrowded: Bool
     private var isSecure = false
-    private var subject: String?
+    private var certificate: ClientCertificate?
     private var request: HTTPRequest?
     private var head: HTTPRequestHead?
     /// The limit for the body; nil while the responder is deciding it.
@@ -37,7 +38,7 @@ final class HTTPHandler: ChannelInboundHandler {
             request.address = context.remoteAddress?.rawBytes ?? [127, 0, 0, 1]
             request.ownAddress = context.localAddress?.rawBytes
             request.isSecure = isSecure
-            request.subject = subject
+            request.certificate = certificate
             isTooLarge = false
             self.head = head
             self.request = request
@@ -135,7 +136,7 @@ final class HTTPHandler: ChannelInboundHandler {
         }
         if case .handshakeCompleted = event as? TLSUserEvent {
             isSecure = true
-            subject = context.channel.pipeline.peerSubject
+            certificate = context.channel.pipeline.clientCertificate
         }
         context.fireUserInboundEventTriggered(event)
     }

@@ -1,13 +1,12 @@
-import AviaryRecords
+import Certificates
+import Configuration
 import NIOCore
 import NIOSSL
 
 extension ChannelPipeline {
-    /// The subject of the certificate that the other side has shown and that was verified.
-    var peerSubject: String? {
+    /// The certificate that the other side has shown and that was verified.
+    var clientCertificate: ClientCertificate? {
         let handler = try? syncOperations.handler(type: NIOSSLServerHandler.self)
-        return (try? handler?.peerCertificate?.toDERBytes()).flatMap {
-            DistinguishedName.subject(of: $0)
-        }
+        return handler?.peerCertificate.flatMap { ClientCertificate($0) }
     }
 }

@@ -1,4 +1,5 @@
 import Certificates
+import Configuration
 import NIOCore
 import NIOSSL
 
@@ -11,7 +12,7 @@ final class ClientEncryption {
     private struct Report: Sendable {
         let ciphertext: ByteBuffer?
         let state: TLSEngine.State
-        let subject: String?
+        let certificate: ClientCertificate?
         /// Whether the thread has handled the last bytes; false if a certificate check has ended.
         let endsStep: Bool
     }
@@ -67,19 +68,21 @@ final class ClientEncryption {
     ) {
         engine.changed = nil
         if let bytes { engine.receive(bytes) }
-        var subject: String?
+        var certificate: ClientCertificate?
         if case .shakingHands = engine.state {
             // A certificate check continues the handshake later, without new bytes.
             engine.changed = {
                 engine.changed = nil
-                report(Report(ciphertext: nil, state: .shakingHands, subject: nil, endsStep: false))
+                report(
+                    Report(ciphertext: nil, state: .shakingHands, certificate: nil, endsStep: false)
+                )
             }
         } else {
-            subject = engine.pipeline.peerSubject
+            certificate = engine.pipeline.clientCertificate
         }
         report(
             Report(
-                ciphertext: engine.ciphertext.take(), state: engine.state, subject: subject,
+                ciphertext: engine.ciphertext.take(), state: engine.state, certificate: certificate,
                 endsStep: true))
     }
 
@@ -110,7 +113,7 @@ final class ClientEncryption {
         case .open, .ended:
             isAgreed = true
             engineLoop.move()
-            handler.report(.secured(subject: report.subject))
+            handler.report(.secured(certificate: report.certificate))
             receive(backlog.take())
         }
         if !isEnded { handler.readOn() }

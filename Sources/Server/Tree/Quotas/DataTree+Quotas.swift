@@ -49,7 +49,7 @@ extension DataTree {
 
     /// Counts a change of a znode's data; `bytes` is the difference in size.
     func countChange(of path: Path, bytes: Int) {
-        adjustUsage(of: path, bytes: bytes, count: 0)
+        if bytes != 0 { adjustUsage(of: path, bytes: bytes, count: 0) }
     }
 
     private func adjustUsage(of path: Path, bytes: Int, count: Int64) {

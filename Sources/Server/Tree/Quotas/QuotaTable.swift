@@ -10,10 +10,19 @@ package enum QuotaPaths {
     private static let usageName = Array("/zookeeper_stats".utf8)
 
     /// Returns the path of the znode with the limits of `path`.
-    package static func limits(of path: Path) -> Path { Path(top.bytes + path.bytes + limitsName) }
+    package static func limits(of path: Path) -> Path { joined(path, limitsName) }
 
     /// Returns the path of the znode with the usage of `path`.
-    package static func usage(of path: Path) -> Path { Path(top.bytes + path.bytes + usageName) }
+    package static func usage(of path: Path) -> Path { joined(path, usageName) }
+
+    private static func joined(_ path: Path, _ name: [UInt8]) -> Path {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(top.bytes.count + path.bytes.count + name.count)
+        bytes += top.bytes
+        bytes += path.bytes
+        bytes += name
+        return Path(bytes)
+    }
 
     /// The kind of a quota's znode, with the path that the quota applies to.
     enum Kind: Equatable {

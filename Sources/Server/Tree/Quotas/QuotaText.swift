@@ -9,7 +9,12 @@ package struct QuotaText: Equatable, Sendable {
     /// not make it long.
     package static let sizeMax = 4096
 
-    private var values: [ByteString: Int64] = [:]
+    /// The number of znodes; -1 if the text has none, or for no limit.
+    package var count: Int64 = -1
+    /// The size of the data in bytes; -1 if the text has none, or for no limit.
+    package var bytes: Int64 = -1
+    private var hardCount: Int64?, hardBytes: Int64?
+    private var unknown: [ByteString: Int64] = [:]
 
     /// Makes the text of a usage.
     package init(count: Int64, bytes: Int64) {
@@ -22,16 +27,30 @@ package struct QuotaText: Equatable, Sendable {
     /// Empty data is a list without keys, but null is invalid.
     package init?(_ data: [UInt8]?) {
         guard let data, data.count <= QuotaText.sizeMax else { return nil }
-        let pairs = data.split { $0 == UInt8(ascii: ",") || $0 == UInt8(ascii: ";") }
-        // A separator at the beginning follows a key without a number.
-        if let first = pairs.first, first.startIndex != data.startIndex { return nil }
-        for pair in pairs {
-            let parts = pair.split(
-                separator: UInt8(ascii: "="), omittingEmptySubsequences: false)
-            guard parts.count >= 2, parts[1...].contains(where: { !$0.isEmpty }),
-                let number = QuotaText.number(parts[1])
+        var start = 0
+        while start < data.count {
+            let end =
+                data[start...].firstIndex { $0 == UInt8(ascii: ",") || $0 == UInt8(ascii: ";") }
+                ?? data.count
+            defer { start = end + 1 }
+            // A separator at the beginning follows a key without a number.
+            if start == end {
+                continue
+            } else if data[0] == UInt8(ascii: ",") || data[0] == UInt8(ascii: ";") {
+                return nil
+            }
+            let equals = UInt8(ascii: "=")
+            guard let cut = data[start..<end].firstIndex(of: equals),
+                data[cut..<end].contains(where: { $0 != equals }),
+                let number = QuotaText.number(data[(cut + 1)..<end].prefix { $0 != equals })
             else { return nil }
-            values[ByteString(Array(parts[0]))] = number
+            switch data[start..<cut] {
+            case QuotaText.countKey.bytes[...]: count = number
+            case QuotaText.bytesKey.bytes[...]: bytes = number
+            case QuotaText.countHardLimitKey.bytes[...]: hardCount = number
+            case QuotaText.bytesHardLimitKey.bytes[...]: hardBytes = number
+            case let key: unknown[ByteString(Array(key))] = number
+            }
         }
     }
 
@@ -46,31 +65,25 @@ package struct QuotaText: Equatable, Sendable {
     private static let countHardLimitKey: ByteString = "countHardLimit"
     private static let bytesHardLimitKey: ByteString = "byteHardLimit"
 
-    /// The number of znodes; -1 if the text has none, or for no limit.
-    package var count: Int64 {
-        get { values[QuotaText.countKey] ?? -1 }
-        set { values[QuotaText.countKey] = newValue }
-    }
-
-    /// The size of the data in bytes; -1 if the text has none, or for no limit.
-    package var bytes: Int64 {
-        get { values[QuotaText.bytesKey] ?? -1 }
-        set { values[QuotaText.bytesKey] = newValue }
-    }
-
     /// The hard limit for the number of znodes; -1 for no limit.
-    package var countHardLimit: Int64 { values[QuotaText.countHardLimitKey] ?? -1 }
+    package var countHardLimit: Int64 { hardCount ?? -1 }
 
     /// The hard limit for the size of the data in bytes; -1 for no limit.
-    package var bytesHardLimit: Int64 { values[QuotaText.bytesHardLimitKey] ?? -1 }
+    package var bytesHardLimit: Int64 { hardBytes ?? -1 }
 
     /// The text as it is written into a znode.
     package var encoded: [UInt8] {
-        var text = Array("count=\(count),bytes=\(bytes)".utf8)
-        let others = values.filter {
-            $0.key != QuotaText.countKey && $0.key != QuotaText.bytesKey
-        }
-        if !others.isEmpty { text.append(UInt8(ascii: "=")) }
+        var text: [UInt8] = []
+        text.reserveCapacity(56)
+        text += "count=".utf8
+        text += String(count).utf8
+        text += ",bytes=".utf8
+        text += String(bytes).utf8
+        guard hardCount != nil || hardBytes != nil || !unknown.isEmpty else { return text }
+        var others = unknown
+        others[QuotaText.countHardLimitKey] = hardCount
+        others[QuotaText.bytesHardLimitKey] = hardBytes
+        text.append(UInt8(ascii: "="))
         for (key, value) in others.sorted(by: { $0.key < $1.key }) {
             text += [UInt8(ascii: ";")] + key.bytes + Array("=\(value)".utf8)
         }
