@@ -161,14 +161,20 @@ auth:
     learnerPassword: ""
     serverPasswords: ""
 
+# The applications by name, as in {solr: {path: /solr, quota: {znodes: 100000}}}. Each owns its subtree, and no other client is served.
+# With tls.auto, each finds its certificate in the Secret NAME-app-APPLICATION. `off` serves every client again.
+applications: null
+
 tls:
   # TLS for clients and between the servers, at the usual ports. Clients need a certificate. The pods make a CA in the
   # Secret NAME-ca, and renew their own certificates.
   auto: false
-  # To close a running release without an outage, upgrade three times: accepted, preferred, required.
+  # To turn on TLS in a running release without an outage, upgrade three times: accepted, preferred, required.
   stage: required
   # Further names and addresses for these certificates, such as that of a load balancer.
   extraNames: []
+  # The serial numbers of revoked client certificates, in quotes. A revoked one stays so.
+  revoked: []
   # In place of `auto`: certificates of your own.
   client:
     enabled: false

@@ -10,6 +10,7 @@ package struct Remedy: Hashable, Sendable {
         case leaderMove = "leader move"
         case tlsSecret = "tls secret"
         case tlsClient = "tls client"
+        case tlsRevoke = "tls revoke"
         case tlsRenew = "tls renew"
         case tlsReplaceCA = "tls replace-ca"
     }

@@ -9,27 +9,18 @@ package enum EnsembleSchema {
           "title": "Aviary ensemble",
           "type": "object",
           "additionalProperties": false,
-          "required": [
-            "servers"
-          ],
+          "required": ["servers"],
           "properties": {
-            "version": {
-              "const": 1,
-              "description": "The version of this format."
-            },
+            "version": {"const": 1, "description": "The version of this format."},
             "ensemble": {
               "type": "string",
               "pattern": "^[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}$",
               "description": "The name; the file's base name if absent."
             },
             "runtime": {
-              "enum": [
-                "process",
-                "docker",
-                "ssh",
-                "external"
-              ],
-              "default": "process"
+              "enum": ["process", "docker", "ssh", "external"],
+              "default": "process",
+              "description": "What starts the servers."
             },
             "serviceUser": {
               "type": "boolean",
@@ -40,25 +31,21 @@ package enum EnsembleSchema {
               "description": "Whether a supervisor stays in the background and restarts servers."
             },
             "repair": {
-              "type": [
-                "boolean",
-                "object"
-              ],
+              "type": ["boolean", "object"],
               "description": "Whether the supervisor replaces a server that stays away.",
               "additionalProperties": false,
               "properties": {
                 "after": {
                   "type": "string",
-                  "default": "10m"
+                  "default": "10m",
+                  "description": "How long a server must be away; at least 15s."
                 },
                 "budget": {
                   "type": "integer",
-                  "default": 2
+                  "default": 2,
+                  "description": "The most repairs in a day."
                 },
-                "spares": {
-                  "type": "array",
-                  "description": "Hosts, each a name or {host, zone}."
-                }
+                "spares": {"type": "array", "description": "Hosts, each a name or {host, zone}."}
               }
             },
             "docker": {
@@ -68,7 +55,8 @@ package enum EnsembleSchema {
               "properties": {
                 "image": {
                   "type": "string",
-                  "default": "aviary"
+                  "default": "aviary",
+                  "description": "The image of the containers."
                 }
               }
             },
@@ -78,21 +66,17 @@ package enum EnsembleSchema {
               "additionalProperties": false,
               "properties": {
                 "user": {
-                  "type": "string"
+                  "type": "string",
+                  "description": "The user on the hosts. Default: that of ssh."
                 },
                 "port": {
                   "type": "integer",
                   "minimum": 1,
-                  "maximum": 65535
+                  "maximum": 65535,
+                  "description": "The port of sshd. Default: that of ssh."
                 },
-                "identity": {
-                  "type": "string",
-                  "description": "A file with the key."
-                },
-                "sudo": {
-                  "type": "boolean",
-                  "description": "Whether the user becomes root by sudo."
-                },
+                "identity": {"type": "string", "description": "A file with the key."},
+                "sudo": {"type": "boolean", "description": "Whether the user becomes root by sudo."},
                 "directory": {
                   "type": "string",
                   "pattern": "^/",
@@ -106,9 +90,7 @@ package enum EnsembleSchema {
                 "options": {
                   "type": "array",
                   "description": "More options, as after ssh -o.",
-                  "items": {
-                    "type": "string"
-                  }
+                  "items": {"type": "string"}
                 }
               }
             },
@@ -125,10 +107,7 @@ package enum EnsembleSchema {
             "backup": {
               "description": "The backup that the supervisor keeps running: a folder, or the long form.",
               "oneOf": [
-                {
-                  "type": "string",
-                  "pattern": "^/"
-                },
+                {"type": "string", "pattern": "^/"},
                 {
                   "type": "object",
                   "additionalProperties": false,
@@ -138,10 +117,7 @@ package enum EnsembleSchema {
                       "description": "On the machine of the launcher.",
                       "pattern": "^/"
                     },
-                    "command": {
-                      "type": "string",
-                      "description": "Reads the backup as a tar stream."
-                    },
+                    "command": {"type": "string", "description": "Reads the backup as a tar stream."},
                     "keep": {
                       "type": "string",
                       "description": "How far back the folder reaches, such as 7d. Default: to the beginning."
@@ -162,23 +138,15 @@ package enum EnsembleSchema {
             "tls": {
               "description": "TLS for clients, between servers and at the admin port. auto: the launcher makes and renews the certificates. manual: config names them.",
               "oneOf": [
-                {
-                  "enum": [
-                    "auto",
-                    "manual",
-                    "off"
-                  ]
-                },
+                {"enum": ["auto", "manual", "off"]},
                 {
                   "type": "object",
                   "additionalProperties": false,
                   "properties": {
                     "certificates": {
-                      "enum": [
-                        "auto",
-                        "manual"
-                      ],
-                      "default": "auto"
+                      "enum": ["auto", "manual"],
+                      "default": "auto",
+                      "description": "Who makes the certificates."
                     },
                     "plainClients": {
                       "type": "boolean",
@@ -186,13 +154,60 @@ package enum EnsembleSchema {
                     },
                     "lifetime": {
                       "type": "string",
-                      "default": "365d"
+                      "default": "365d",
+                      "description": "The life of a server's certificate, from 10s to 3650d."
                     },
                     "names": {
                       "type": "array",
                       "description": "Further hosts in the certificate of each server.",
-                      "items": {
-                        "type": "string"
+                      "items": {"type": "string"}
+                    }
+                  }
+                }
+              ]
+            },
+            "applications": {
+              "description": "The applications by name. Each owns a subtree, and no other client is served. off serves every client.",
+              "oneOf": [
+                {"enum": ["off", false]},
+                {
+                  "type": "object",
+                  "maxProperties": 100,
+                  "additionalProperties": {
+                    "type": "object",
+                    "additionalProperties": false,
+                    "required": ["path"],
+                    "properties": {
+                      "path": {
+                        "type": "string",
+                        "pattern": "^(/[^/]+)+$",
+                        "description": "The subtree that it owns."
+                      },
+                      "certificate": {
+                        "type": ["string", "array"],
+                        "items": {"type": "string"},
+                        "description": "The subjects of its certificates. Default without login: CN=NAME."
+                      },
+                      "login": {
+                        "type": ["string", "array"],
+                        "items": {"type": "string"},
+                        "description": "Its SASL or Kerberos names."
+                      },
+                      "quota": {
+                        "type": "object",
+                        "additionalProperties": false,
+                        "description": "The hard limits of the subtree.",
+                        "properties": {
+                          "znodes": {
+                            "type": "integer",
+                            "minimum": 1,
+                            "description": "The most znodes."
+                          },
+                          "bytes": {
+                            "type": ["integer", "string"],
+                            "description": "The most data, such as 500MB."
+                          }
+                        }
                       }
                     }
                   }
@@ -202,13 +217,7 @@ package enum EnsembleSchema {
             "config": {
               "type": "object",
               "description": "Keys of zoo.cfg.",
-              "additionalProperties": {
-                "type": [
-                  "string",
-                  "number",
-                  "boolean"
-                ]
-              }
+              "additionalProperties": {"type": ["string", "number", "boolean"]}
             },
             "servers": {
               "oneOf": [
@@ -222,20 +231,17 @@ package enum EnsembleSchema {
                   "type": "array",
                   "minItems": 1,
                   "maxItems": 256,
-                  "items": {
-                    "$ref": "#/$defs/server"
-                  }
+                  "items": {"$ref": "#/$defs/server"}
                 }
-              ]
+              ],
+              "description": "A number of servers, or their list."
             }
           },
           "$defs": {
             "server": {
               "type": "object",
               "additionalProperties": false,
-              "required": [
-                "id"
-              ],
+              "required": ["id"],
               "properties": {
                 "id": {
                   "type": "integer",
@@ -244,7 +250,8 @@ package enum EnsembleSchema {
                 },
                 "host": {
                   "type": "string",
-                  "default": "localhost"
+                  "default": "localhost",
+                  "description": "Where the other servers reach it."
                 },
                 "clientHost": {
                   "type": "string",
@@ -255,11 +262,9 @@ package enum EnsembleSchema {
                   "description": "The address at which it listens, if not the ensemble's."
                 },
                 "role": {
-                  "enum": [
-                    "participant",
-                    "observer"
-                  ],
-                  "default": "participant"
+                  "enum": ["participant", "observer"],
+                  "default": "participant",
+                  "description": "An observer does not vote."
                 },
                 "ports": {
                   "type": "object",
@@ -268,72 +273,73 @@ package enum EnsembleSchema {
                     "client": {
                       "type": "integer",
                       "minimum": 1,
-                      "maximum": 65535
+                      "maximum": 65535,
+                      "description": "For clients; usually 2181."
                     },
                     "quorum": {
                       "type": "integer",
                       "minimum": 1,
-                      "maximum": 65535
+                      "maximum": 65535,
+                      "description": "For the followers of a leader; usually 2888."
                     },
                     "election": {
                       "type": "integer",
                       "minimum": 1,
-                      "maximum": 65535
+                      "maximum": 65535,
+                      "description": "For elections; usually 3888."
                     },
                     "admin": {
                       "type": "integer",
                       "minimum": 1,
-                      "maximum": 65535
+                      "maximum": 65535,
+                      "description": "For HTTP commands and the console; usually 8080."
                     },
                     "secureClient": {
                       "type": "integer",
                       "minimum": 1,
-                      "maximum": 65535
+                      "maximum": 65535,
+                      "description": "A second client port, with TLS; usually 2281."
                     },
                     "metrics": {
                       "type": "integer",
                       "minimum": 1,
-                      "maximum": 65535
+                      "maximum": 65535,
+                      "description": "For Prometheus; usually 7000."
                     }
-                  }
+                  },
+                  "description": "Servers of one host count up from the usual ports."
                 },
-                "dataDir": {
-                  "type": "string"
-                },
+                "dataDir": {"type": "string", "description": "The folder for snapshots."},
                 "dataLogDir": {
-                  "type": "string"
+                  "type": "string",
+                  "description": "The folder for transaction logs. Default: dataDir."
                 },
                 "group": {
                   "type": "integer",
                   "minimum": 0,
-                  "maximum": 2147483647
+                  "maximum": 2147483647,
+                  "description": "Its group in a hierarchical quorum."
                 },
                 "weight": {
                   "type": "integer",
                   "minimum": 0,
-                  "maximum": 1000000
+                  "maximum": 1000000,
+                  "description": "The weight of its vote in the group."
                 },
                 "zone": {
-                  "type": [
-                    "string",
-                    "integer"
-                  ]
+                  "type": ["string", "integer"],
+                  "description": "A name for the hosts that can fail together."
                 },
                 "priority": {
                   "type": "integer",
                   "minimum": 0,
-                  "maximum": 1000
+                  "maximum": 1000,
+                  "description": "The supervisor lets the voter with the highest one lead."
                 },
                 "config": {
                   "type": "object",
                   "description": "Keys of zoo.cfg.",
-                  "additionalProperties": {
-                    "type": [
-                      "string",
-                      "number",
-                      "boolean"
-                    ]
-                  }
+                  "additionalProperties": {"type": ["string", "number", "boolean"]}
                 }
               }
             }

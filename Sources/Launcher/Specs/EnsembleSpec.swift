@@ -1,3 +1,5 @@
+package import Configuration
+
 /// The content of a spec file, checked and complete.
 ///
 /// It says what the user wants, not what is true: only the servers know their members.
@@ -32,6 +34,8 @@ package struct EnsembleSpec: Equatable, Sendable {
     package var tls: TLSSpec?
     /// The backup that the supervisor keeps running; nil for none.
     package var backup: BackupSpec?
+    /// Who is served; nil leaves an existing ensemble as it is, so that no omission opens it.
+    package var applications: Applications?
     package init(name: String, runtime: RuntimeKind, config: [ConfigEntry], servers: [ServerSpec]) {
         self.name = name
         self.runtime = runtime
@@ -101,6 +105,7 @@ extension EnsembleSpec {
         spec.listen = listen ?? known.listen
         spec.portBase = portBase ?? known.portBase
         spec.tls = tls ?? known.tls
+        spec.applications = applications ?? known.applications
         for place in spec.servers.indices {
             let server = spec.servers[place]
             // A new port base moves the servers; an unchanged one does not.

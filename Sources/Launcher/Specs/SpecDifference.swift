@@ -41,6 +41,7 @@ package struct SpecDifference: Equatable, Sendable {
     package static func between(_ old: EnsembleSpec, _ new: EnsembleSpec) -> [SpecDifference] {
         var changes: [(kind: Kind, change: SettingChange, servers: [Int])] = []
         var all = BackupSpec.differences(old.backup, new.backup)
+        all += between(applications: old.applications, new.applications)
         var count = 0
         for server in new.servers {
             guard let before = old.servers.first(where: { $0.id == server.id }) else {
@@ -168,6 +169,7 @@ extension EnsembleSpec {
     package func supervised(like other: EnsembleSpec) -> EnsembleSpec {
         var spec = self
         (spec.supervise, spec.repair, spec.backup) = (other.supervise, other.repair, other.backup)
+        spec.applications = other.applications ?? applications
         if hasOwnCA, other.hasOwnCA, tlsStage == other.tlsStage { spec.tls = other.tls }
         for (place, own) in servers.enumerated() {
             let server = other.servers.first { $0.id == own.id } ?? own

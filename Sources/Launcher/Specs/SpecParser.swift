@@ -6,7 +6,7 @@ import YAML
 package enum SpecParser {
     package static let keys = [
         "version", "ensemble", "runtime", "docker", "ssh", "supervise", "repair", "listen", "ports",
-        "tls", "config", "servers", "backup", "serviceUser",
+        "tls", "config", "servers", "backup", "serviceUser", "applications",
     ]
     package static let serverKeys = [
         "id", "host", "clientHost", "listen", "role", "ports", "dataDir", "dataLogDir", "group",
@@ -68,6 +68,7 @@ package enum SpecParser {
         let ssh = reader.ssh(fields["ssh"], runtime)
         let serviceUser = reader.serviceUser(fields["serviceUser"], runtime)
         let tls = reader.tls(fields["tls"], runtime, configs: servers.map { config + $0.config })
+        let applications = reader.applications(fields["applications"], runtime)
         if runtime == .docker { SpecReader.name(&servers, in: named) }
         let sorted = reader.problems.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
         var isMapping = false
@@ -81,7 +82,7 @@ package enum SpecParser {
         spec.backup = backup
         spec.image = image
         (spec.ssh, spec.serviceUser) = (ssh, serviceUser)
-        spec.tls = tls
+        (spec.tls, spec.applications) = (tls, applications)
         if case .scalar = fields["servers"]?.content { spec.isCount = true }
         return (spec, problems)
     }

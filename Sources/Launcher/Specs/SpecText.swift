@@ -1,5 +1,6 @@
 // Writes a spec as text, which SpecParser can read again.
 
+import Configuration
 package import Formats
 
 extension EnsembleSpec {
@@ -16,6 +17,7 @@ extension EnsembleSpec {
         if let portBase { lines.append("ports: \(portBase)") }
         if let backup { lines.append("backup: \(backup.json.text)") }
         if let tls { lines.append("tls: \(tls.text)") }
+        if let applications { lines.append("applications: \(applications.json.text)") }
         lines += SpecText.config(config, indent: "")
         lines.append("servers:")
         for server in servers { lines += SpecText.lines(of: withoutSharedValues(server)) }
@@ -40,6 +42,7 @@ extension EnsembleSpec {
         if let portBase { fields.append(JSONValue.Field("ports", .integer(portBase))) }
         if let backup { fields.append(JSONValue.Field("backup", backup.json)) }
         if let tls { fields.append(JSONValue.Field("tls", tls.json)) }
+        if let applications { fields.append(JSONValue.Field("applications", applications.json)) }
         if !config.isEmpty { fields.append(JSONValue.Field("config", SpecText.json(config))) }
         fields.append(
             JSONValue.Field(

@@ -89,6 +89,10 @@ extension EnsembleSpec {
 
     /// The reason why only the launcher can start these servers; nil if other tools can.
     package var refusalOfOtherTools: String? {
+        if applications != nil {
+            return
+                "the key applications works only for servers that the launcher starts. On Kubernetes, use the chart's value applications"
+        }
         if backup != nil {
             return "the key backup works only for servers that the launcher starts. Remove it, and "
                 + "run a backup as a service of its own. On Kubernetes, use the chart's value backup"

@@ -2,6 +2,7 @@ import Configuration
 package import Ensembles
 import Messages
 import ServerHosts
+import ServerProbes
 import Specs
 import SystemCalls
 
@@ -80,8 +81,23 @@ package enum ConsoleRelay {
         let relay = isOnlyForFindings ? nil : try relay(to: port, of: folder, in: ensemble.folder)
         Descriptor.overwrite(lock, with: "\(relay?.port ?? port)\n")
         announce(String(relay?.port ?? port))
-        let examination = RelayedExamination(of: ensemble.folder, for: server, at: port)
-        keep(relay, examination, for: folder.server, of: ensemble.folder, waitForStop)
+        var target = (server: folder, port: port)
+        while keep(
+            relay,
+            RelayedExamination(of: ensemble.folder, for: target.server.server.id, at: target.port),
+            for: target.server, of: ensemble.folder, waitForStop),
+            let spec = try? ensemble.folder.load()
+        {
+            let all = ServerFolder.all(of: spec, in: ensemble.folder.path)
+            guard
+                case (let other, let port?)? = zip(all, ConsolePlace.ports(of: all)).first(where: {
+                    $1 != nil
+                })
+            else { continue }
+            target = (other, port)
+            relay?.lead(to: port, at: other.adminHost, of: other)
+        }
+        relay?.close()
     }
 
     private static func relay(to port: Int, of folder: ServerFolder, in home: EnsembleFolder) throws
@@ -118,13 +134,14 @@ package enum ConsoleRelay {
             "another '\(run: .console)' has not reached the server within 10 s")
     }
 
-    /// Returns when the relay is of no use any more.
+    /// Returns false when the relay is of no use any more, and true if a browser needs another server.
     private static func keep(
-        _ relay: PortRelay?, _ examination: RelayedExamination, for server: ServerSpec,
+        _ relay: PortRelay?, _ examination: RelayedExamination, for files: ServerFolder,
         of folder: EnsembleFolder, _ waitForStop: () -> Bool
-    ) {
+    ) -> Bool {
+        let server = files.server
         var lastUse = MonotonicClock.seconds()
-        var lastCheck = lastUse
+        var lastCheck = lastUse, lastProbe = lastUse
         let stage = (try? folder.load())?.tlsStage
         while !waitForStop(), !folder.isGone {
             let now = MonotonicClock.seconds()
@@ -133,6 +150,10 @@ package enum ConsoleRelay {
             // Without a port, only the answer to the findings tells whether a page is open.
             if isInUse || relay == nil { examination.renew() }
             if now - lastUse > idleSecondsMax { break }
+            if isInUse, relay != nil, now - lastProbe > 3, (try? folder.load())?.tlsStage == stage {
+                if ProbeAddress.ask("srvr", [files.clientPlace]) == [nil] { return true }
+                lastProbe = now
+            }
             guard now - lastCheck > secondsBetweenChecks else { continue }
             lastCheck = now
             // The server can have moved. One that is only stopped comes back.
@@ -141,6 +162,6 @@ package enum ConsoleRelay {
             if spec?.tlsStage != stage { break }
             if present?.host != server.host || present?.ports.admin != server.ports.admin { break }
         }
-        relay?.close()
+        return false
     }
 }

@@ -31,6 +31,8 @@ extension Doctor {
             case .files: "files-damaged"
             case .acls: "acl-unknown"
             case .pod: "pod-warning"
+            case .applications: "application-warning"
+            case .clients: "client-certificate-ending"
             case .memory: warning.isError ? "memory-full" : "memory-filling"
             }
         return Finding(
@@ -42,6 +44,13 @@ extension Doctor {
         switch kind {
         case .pod:
             return byHand("read the events: kubectl events --for statefulset/\(facts.ensemble)")
+        case .clients: return byHand("give the application a new certificate, and restart it")
+        case .applications:
+            return facts.isExternal
+                ? byHand(
+                    "for a full quota, delete znodes or raise it; the leader's pod sets the ACLs")
+                : command(.apply)
+                ++ "   # sets the ACLs. For a full quota, delete znodes or raise it in the spec"
         case .answers: return byHand("store less in the znode, or spread its children over several")
         case .watches: return byHand("let fewer clients watch the znode, or store less in it")
         case .disks:

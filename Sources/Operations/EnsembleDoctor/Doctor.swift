@@ -19,7 +19,7 @@ package struct Doctor: Sendable {
         if let finding = doctor.examineRecovery() { return [finding] }
         let known =
             doctor.examineTrees() + doctor.examineWarnings() + doctor.examineCertificates()
-            + doctor.examineOpenPorts()
+            + doctor.examineOpenPorts() + doctor.examineRoot()
         let all =
             facts.servers.flatMap { doctor.examine($0) } + doctor.ofReachable.compareServers()
             + doctor.examineClocks() + doctor.examineMembers() + doctor.examineOperator()

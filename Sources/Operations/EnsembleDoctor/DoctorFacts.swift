@@ -77,5 +77,6 @@ extension ServerFacts {
         self.lag = lag
         earlyWarnings = seen.earlyWarnings
         warnings = seen.warnings
+        isRootOpen = seen.isRootOpen
     }
 }

@@ -15,6 +15,8 @@ final class PodLeader {
     private let context: PodContext
     private let client: ProbeAddress
     private let session: EnsembleSession
+    /// How the administrator reaches this pod's server.
+    let access: EnsembleAccess
     private var change: (reconciler: Reconciler, runtime: PodRuntime)?
     private var heldSince: Double?
     private var pod: Pod { context.pod }
@@ -25,7 +27,7 @@ final class PodLeader {
         let own = ConnectString(servers: [ServerAddress(host: client.host, port: client.port)])
         var access = EnsembleAccess(own, credential, of: nil)
         access.security = client.security
-        session = EnsembleSession(access)
+        (session, self.access) = (EnsembleSession(access), access)
     }
 
     /// Makes one pass of the reconciler if there is work; returns the milliseconds until the next one.

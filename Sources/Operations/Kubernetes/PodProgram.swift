@@ -78,12 +78,14 @@ package final class PodProgram {
             let client = ProbeAddress(
                 host: plan.client.host, port: plan.client.port,
                 security: plan.access.security { credential.authentication })
+            let leader = PodLeader(context, client: client, credential: credential)
             let manager = PodManager(
-                context, PodLeader(context, client: client, credential: credential),
+                context, leader,
                 identity: variables[PodProgram.identityName]
                     ?? ProcessEnvironment[PodProgram.identityName])
             let settings = PodSettings(context, arguments: arguments, variables: variables)
-            let upkeep = PodUpkeep(context, credential: credential.authentication)
+            let upkeep = PodUpkeep(
+                context, PodAccess(context, leader.access), credential: credential.authentication)
             return try await serve(plan, manager, settings, upkeep, isEnding)
         }
     }

@@ -14,6 +14,7 @@ final class PodUpkeep {
     private static let backupLagMax: Int64 = 120_000
 
     private let context: PodContext
+    private let access: PodAccess
     /// The administrator's `user:password` with which the server has started.
     private let credential: String
     private var next = 0.0
@@ -25,13 +26,14 @@ final class PodUpkeep {
 
     private var pod: Pod { context.pod }
 
-    init(_ context: PodContext, credential: String) {
-        (self.context, self.credential) = (context, credential)
+    init(_ context: PodContext, _ access: PodAccess, credential: String) {
+        (self.context, self.access, self.credential) = (context, access, credential)
     }
 
     /// Does the work if it is due, or if the pod's server has just stopped.
     func pass(_ hold: PodHold?, isLast: Bool = false) async {
         let (now, cluster) = (context.thread.now, context.watch.state)
+        if !isLast { access.pass() }
         guard now >= next || isLast else { return }
         next = now + PodUpkeep.seconds
         let wishes = cluster.set?.wishes ?? [:]
@@ -69,6 +71,7 @@ final class PodUpkeep {
                 "restore.from has no effect, because the ensemble exists already. Remove the value. "
                     + "To replace the data: uninstall, delete the claims, and install again")
         }
+        if let warning = access.warning { warnings.append(warning) }
         for text in warnings { context.events.state(.warning, "Trouble", "\(pod.name): \(text)") }
         if let hold, case .quorum = hold { warnings.append(hold.text(about: pod, cluster.set)) }
         context.control.warn(warnings)

@@ -30,9 +30,9 @@ groups:
         expr: tree_nearly_full{job="zookeeper"} > 0
         annotations: {summary: "{{ $labels.key }} grows at {{ $labels.instance }}: at the memory limit, writes that add data are refused"}
       - alert: TroubleAhead
-        expr: early_warnings{job="zookeeper", key!~"tree|certificates|memory"} > 0
+        expr: early_warnings{job="zookeeper", key!~"tree|certificates|memory|clients"} > 0
         for: 5m
-        annotations: {summary: "{{ $labels.instance }} warns about its {{ $labels.key }}: see its log"}
+        annotations: {summary: "{{ $labels.instance }} warns about its {{ $labels.key }}: type aviary doctor"}
       - alert: TreeDiffers
         expr: early_warnings{job="zookeeper", key="tree"} > 0 or increase(digest_mismatches_count{job="zookeeper"}[10m]) > 0
         annotations: {summary: "{{ $labels.instance }} has other data than the leader: type aviary doctor"}
@@ -40,6 +40,10 @@ groups:
         expr: early_warnings{job="zookeeper", key="certificates"} > 0 unless ignoring (key) certificate_seconds_left{job="zookeeper"} >= 30 * 86400
         for: 5m
         annotations: {summary: "a certificate of {{ $labels.instance }} expires within 30 days, or has expired: see its log"}
+      - alert: ClientCertificateExpires
+        expr: early_warnings{job="zookeeper", key="clients"} > 0
+        for: 5m
+        annotations: {summary: "a client of {{ $labels.instance }} uses a certificate that expires within 30 days, or has expired: type aviary doctor"}
       - alert: TrustedCAExpires
         expr: early_warnings{job="zookeeper", key="certificates"} > 0 and ignoring (key) certificate_seconds_left{job="zookeeper"} >= 30 * 86400
         for: 5m

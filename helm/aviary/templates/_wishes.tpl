@@ -30,7 +30,21 @@ service.port has no effect: set `service.ports.client`.
   "alias" (ternary "zookeeper" .Chart.Name (eq .Chart.Name "aviary"))
   "ignored" (include "aviary.ignored" . | trim | replace "\n" " ") }}
 {{- if hasKey $v "dnsCacheSeconds" }}{{ $_ := set $all "dns-cache-seconds" (toString $v.dnsCacheSeconds) }}{{ end }}
+{{- if kindIs "map" $v.applications }}{{ $kept := dict }}
+{{- range $name, $own := $v.applications }}{{ if $own }}{{ $_ := set $kept $name $own }}{{ end }}{{ end }}
+{{- $_ := set $all "applications" (toJson $kept) }}
+{{- else if not (kindIs "invalid" $v.applications) }}{{ $_ := set $all "applications" "off" }}{{ end }}
+{{- $_ := set $all "revoked" (join " " $v.tls.revoked) }}
 {{- range $key, $value := $all }}{{ if $value }}
 aviary/{{ $key }}: {{ quote $value }}
 {{- end }}{{ end }}
+{{- end }}
+
+{{/* The applications that get a certificate from the pods' CA, as a JSON list. */}}
+{{- define "aviary.certified" -}}
+{{- $names := list }}
+{{- if and .Values.tls.auto (kindIs "map" .Values.applications) }}{{ range $name, $own := .Values.applications }}
+{{- if and $own (not $own.login) (has (join "," $own.certificate) (list "" (print "CN=" $name))) }}{{ $names = append $names $name }}{{ end }}
+{{- end }}{{ end }}
+{{- toJson $names }}
 {{- end }}

@@ -21,6 +21,9 @@ rules:
   {{- if .Values.tls.auto }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-ca], verbs: [get, patch]}
   {{- end }}
+  {{- range include "aviary.certified" . | fromJsonArray }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-app-{{ . }}], verbs: [get, patch]}
+  {{- end }}
   - {apiGroups: [""], resources: [events], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

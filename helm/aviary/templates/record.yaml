@@ -18,3 +18,11 @@ kind: Secret
 metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-ca" "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
 type: Opaque
 {{- end }}
+{{- range include "aviary.certified" . | fromJsonArray }}
+---
+# The leader's pod writes the key and certificate of this application here, and renews them.
+apiVersion: v1
+kind: Secret
+metadata: {{- include "aviary.metadata" (dict "root" $ "suffix" (print "-app-" .)) | nindent 2 }}
+type: Opaque
+{{- end }}

@@ -73,4 +73,18 @@
 {{- $wrong = append $wrong (printf "config: write %s and its value without spaces" $key) }}
 {{- end }}
 {{- end }}
+{{- if kindIs "map" $v.applications }}
+{{- if $v.config.skipACL }}{{ $wrong = append $wrong "applications need ACLs: remove config.skipACL" }}{{ end }}
+{{- range $app, $own := $v.applications }}{{ if $own }}
+{{- if and (or $own.certificate (not $own.login)) (not (or $v.tls.auto (and $v.tls.client.enabled (has $v.tls.client.auth (list "want" "need"))))) }}
+{{- $wrong = append $wrong (printf "applications.%s needs a certificate or a login: set tls.auto=true, or tls.client.auth=need, or its login" $app) }}
+{{- end }}
+{{- if and $own.login (not (or $v.auth.enabled $v.auth.client.enabled (contains "SASLAuthenticationProvider" (toJson $v)))) }}
+{{- $wrong = append $wrong (printf "applications.%s.login needs auth.client.enabled=true" $app) }}
+{{- end }}
+{{- range $other, $its := $v.applications }}{{ if and $its (ne $app $other) (hasPrefix (print $own.path "/") (print $its.path "/")) }}
+{{- $wrong = append $wrong (printf "the paths of the applications %s and %s overlap" $app $other) }}
+{{- end }}{{ end }}
+{{- end }}{{ end }}
+{{- end }}
 {{- with $wrong }}{{ fail (printf "\n\n- %s" (join "\n- " .)) }}{{ end }}

@@ -5,16 +5,21 @@
 package enum DistinguishedName {
     /// Returns the subject of a certificate in DER.
     package static func subject(of certificate: [UInt8]) -> String? {
+        names(of: certificate)?.subject
+    }
+
+    /// Returns the subject of a certificate in DER, and that of its CA.
+    package static func names(of certificate: [UInt8]) -> (subject: String, issuer: String)? {
         var outer = DERReader(certificate[...])
         guard var body = outer.take(0x30)?.reader, var fields = body.take(0x30)?.reader else {
             return nil
         }
         // version [0]?, serial, signature, issuer, validity, subject
         if fields.peek == 0xa0 { _ = fields.take(0xa0) }
-        guard fields.take(0x02) != nil, fields.take(0x30) != nil, fields.take(0x30) != nil,
+        guard fields.take(0x02) != nil, fields.take(0x30) != nil, let issuer = fields.take(0x30),
             fields.take(0x30) != nil, let name = fields.take(0x30)
         else { return nil }
-        return text(of: name.reader)
+        return text(of: name.reader).map { ($0, text(of: issuer.reader) ?? "") }
     }
 
     private static func text(of name: DERReader) -> String? {

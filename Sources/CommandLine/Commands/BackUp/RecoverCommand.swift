@@ -91,10 +91,12 @@ struct RecoverCommand: AsyncParsableCommand {
         if data.isEmpty, ensemble.ownServer != nil, let pod = Pod.current {
             return try await Program.run { try await recover(pod, request) }
         }
-        try Program.run { try data.isEmpty ? recoverEnsemble(request) : recoverFiles(request) }
+        try await Program.run {
+            try await data.isEmpty ? recoverEnsemble(request) : recoverFiles(request)
+        }
     }
 
-    private func recoverEnsemble(_ request: RecoveryRequest) throws {
+    private func recoverEnsemble(_ request: RecoveryRequest) async throws {
         var found = try ensemble.find()
         let name = found.folder.name
         let subject = [JSONValue.Field("ensemble", .string(name))]
@@ -116,6 +118,7 @@ struct RecoverCommand: AsyncParsableCommand {
             throw error
         }
         found.folder.noteOrAdjustSupervisor()
+        try await found.folder.settleAccess(seconds: timeout, Interruption())
         let milliseconds = Int((MonotonicClock.seconds() - begun) * 1000)
         let addresses = status.servers.map(\.clientAddress).joined(separator: ",")
         output.show(

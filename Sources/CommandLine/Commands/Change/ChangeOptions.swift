@@ -99,6 +99,8 @@ struct ChangeOptions: ParsableArguments {
         let clients = source.clients
         source.noteLostAddresses()
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
+        if source.isLocal { try await removeApplications(notIn: source.wanted, of: folder) }
+        var access: AccessAccount?
         try await apply(
             { settings in
                 var settings = settings
@@ -106,11 +108,18 @@ struct ChangeOptions: ParsableArguments {
                 settings.leavesStopped = source.leavesStopped
                 return try source.applier(settings)
             }, name: source.name,
+            afterSteps: {
+                if source.isLocal { access = try await folder.settleAccess(seconds: timeout, $0) }
+            },
             done: { report in
                 source.noteSpecFile()
                 if let wayBack = source.wayBack { Program.note(wayBack) }
+                if report.stepCount == 0, access != nil || !source.edits.isEmpty {
+                    return "Done: no server was restarted."
+                }
                 return text(report, source, clientsBefore: clients)
             },
+            fields: { _ in access.map { [JSONValue.Field("applications", $0.json)] } ?? [] },
             interrupted: {
                 "interrupted between two steps. To continue: '\(source.resume)'"
                     ++ source.abandonment
@@ -121,6 +130,7 @@ struct ChangeOptions: ParsableArguments {
     /// Carries out a change; the caller supplies the final messages, and JSON fields of its own.
     func apply(
         _ make: (ChangeSettings) throws -> ChangeApplier, name: String,
+        afterSteps: (Interruption) async throws -> Void = { _ in },
         done: (ChangeReport) -> String, fields: (ChangeReport) -> [JSONValue.Field] = { _ in [] },
         interrupted text: () -> Message
     ) async throws {
@@ -135,6 +145,7 @@ struct ChangeOptions: ParsableArguments {
         do {
             let report = try await applier.apply()
             progress.finish()
+            try await afterSteps(interruption)
             let text = done(report)
             show(report, name, report.failure == nil ? text : report.probe.summary, fields(report))
             if let failure = report.failure { throw LauncherError(failure) }
@@ -155,7 +166,6 @@ struct ChangeOptions: ParsableArguments {
         _ report: ChangeReport, _ source: DesiredStateSource, clientsBefore: [String]
     ) -> String {
         guard report.stepCount > 0 else {
-            if !source.edits.isEmpty { return "Done: no server was restarted." }
             return "\(source.name) already matches: nothing to change"
         }
         let clients = source.clients

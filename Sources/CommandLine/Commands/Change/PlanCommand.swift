@@ -52,15 +52,21 @@ struct PlanCommand: AsyncParsableCommand {
                     ensemble: name, madeFor: plan.madeFor, wanted: source.wanted)
                 try LauncherFile.write(file.text(plan), asked: Files.absolute(out))
             }
+            let folder = source.isLocal ? options.ensemble.place.home.folder(name) : nil
+            let access = try await folder?.changeAccess(
+                to: source.wanted.applications, isPlan: true, seconds: options.timeout)
             // No step is left of the interrupted change: delete its record.
-            let hasChanges = !plan.entries.isEmpty || !source.edits.isEmpty
+            let hasChanges = !plan.entries.isEmpty || !source.edits.isEmpty || access != nil
             if spec == nil, !hasChanges, plan.obstacle == nil { source.finish() }
             var lines = source.edits.isEmpty ? [] : ["\(name): \(source.edits.text)"]
+            lines += access?.lines ?? []
             if lines.isEmpty || !plan.entries.isEmpty || plan.obstacle != nil {
                 lines.append(plan.text(ensemble: name))
             }
             var json = plan.json(ensemble: name)
-            if !source.edits.isEmpty { json = json.setting("changes", .bool(true)) }
+            if hasChanges {
+                json = json.setting("changes", .bool(true)).setting("applications", access?.json)
+            }
             if let line = source.wanted.zoneSummary() {
                 lines.append(line)
                 json = json.setting(

@@ -19,12 +19,12 @@ struct TopCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help: """
-            Who causes the load: by client (its address), connection (address and port), path, watch \
+            Who causes the load: by application, client (its address), connection (address and port), path, watch \
             (the path whose changes notify clients) or kind of request.
             """)
     var by: UsageView?
 
-    @Flag(name: .long, help: "With --by: show it once, and end.")
+    @Flag(name: .long, help: "With --by: show it once, and exit.")
     var once = false
 
     @Option(

@@ -30,7 +30,7 @@ struct UsageTable {
         // Beside heavy users, those that matter little are no news.
         let weightMin = min(0.005, (usage.report.rows.map(\.weight).max() ?? 0) / 20)
         let rows = usage.report.rows.prefix(UsageTable.rowCountMax)
-            .filter { $0.weight >= weightMin }
+            .filter { $0.weight >= weightMin || usage.view == .application }
         var lines =
             rows.isEmpty
             ? [nothing] : TextTable(columns: columns(of: rows, width: width)).lines(width: width)
@@ -90,6 +90,7 @@ struct UsageTable {
         let connects = numbers("CONNECTS/S", 4) { UsageTable.number($0[.sessions]) }
         let metrics =
             switch usage.view {
+            case .application: [UsageTable.quotas(of: rows)] + requests
             case .client: requests + [notified, connects]
             case .connection: requests + [notified]
             case .path, .kind: requests
@@ -109,9 +110,16 @@ struct UsageTable {
         ]
     }
 
+    private static func quotas(of rows: [UsageReport.Row]) -> TextTable.Column {
+        TextTable.Column(
+            title: "QUOTA", rank: 0, isNumber: true,
+            cells: rows.map { $0.quota.map { "\(Int(($0 * 100).rounded()))%" } ?? "-" })
+    }
+
     /// The words for partners of which none has most of the use.
     private var severalPartners: String {
         switch usage.view {
+        case .application: "-"
         case .client, .connection: "several requests"
         case .path, .watch, .kind: usage.hidesAddresses ? "hidden" : "several clients"
         }
@@ -119,6 +127,7 @@ struct UsageTable {
 
     private var title: String {
         switch usage.view {
+        case .application: "APPLICATION"
         case .client, .connection: "CLIENT"
         case .path, .watch: "PATH"
         case .kind: "REQUEST"

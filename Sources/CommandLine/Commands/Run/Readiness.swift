@@ -2,6 +2,7 @@ import ConsoleAccess
 import Ensembles
 import Formats
 import Messages
+import Runtimes
 import ServerHosts
 import Specs
 import SystemCalls
@@ -22,7 +23,8 @@ struct Readiness {
     }
 
     /// Waits until the ensemble is ready, and shows its status.
-    func await(seconds: Double, _ interruption: Interruption, _ output: OutputOptions) throws {
+    func await(seconds: Double, _ interruption: Interruption, _ output: OutputOptions) async throws
+    {
         var progress = Progress(since: begun)
         var hasLost = false
         let (isReady, status) = ensemble.wait(seconds: seconds) {
@@ -41,6 +43,12 @@ struct Readiness {
                 .interrupted,
                 "interrupted. The started servers were stopped again. To start them: "
                     ++ "'\(run: .up)'")
+        }
+        // A majority can serve although a server is late.
+        if isReady || status.leader != nil, !hasLost {
+            _ = try await ensemble.folder.changeAccess(
+                to: ensemble.spec.applications, seconds: seconds
+            ) { interruption.hasCome }
         }
         if isReady { return show(status, output) }
         if hasLost { throw lost(status) }

@@ -103,7 +103,7 @@ struct UpCommand: AsyncParsableCommand {
             let (chosen, started) = try folder.exclusivelyBeginning(for: "up") {
                 try start(wanted, in: folder)
             }
-            try Readiness(chosen, started, since: begun, isDetached: detach)
+            try await Readiness(chosen, started, since: begun, isDetached: detach)
                 .await(seconds: timeout, interruption, output)
             try folder.requireClosed()
             if let left = chosen.resumption?.left, !left.isEmpty {
@@ -281,6 +281,7 @@ struct UpCommand: AsyncParsableCommand {
             }
         }
         if supervise { spec.supervise = true }
+        try (known.map(spec.naming) ?? spec).checkApplications()
         return try ManagedEnsemble(spec, in: folder, binary: Program.path)
     }
 

@@ -41,7 +41,11 @@ struct ConfiguredServer {
     }
 
     /// The container's server; nil unless it requires TLS or a login.
-    static var closed: ConfiguredServer? { ofContainer.flatMap { $0.access.isClosed ? $0 : nil } }
+    static var closed: ConfiguredServer? {
+        ofContainer.flatMap {
+            $0.access.isClosed || Pod.current?.hasApplications == true ? $0 : nil
+        }
+    }
 
     /// Returns the arguments and the security of a shell; it means that server if it names no other.
     static func shell(_ words: [String]) -> (words: [String], security: ClientSecurity) {
@@ -53,7 +57,9 @@ struct ConfiguredServer {
 
     /// The TLS and the login of a session.
     var security: ClientSecurity {
-        address == nil ? securityOfMembers : access.inside { authentication }
+        var security = address == nil ? securityOfMembers : access.inside { authentication }
+        if Pod.current?.hasApplications == true { security.password = authentication }
+        return security
     }
 
     /// The TLS and the login that the members of `spec` require.

@@ -57,6 +57,13 @@ struct TLSClientCommand: ParsableCommand {
             let folder = Files.absolute(out ?? name + "-tls")
             let issued = try keeper.issue(client: name, lifetime: Int64(lifetime), to: folder)
             show(folder, found.spec.connectString, end: TLSCommand.time(issued.end))
+            if found.spec.hasApplications,
+                found.spec.applications?.all.contains(where: { $0.subjects.contains("CN=\(name)") })
+                    != true
+            {
+                Program.note(
+                    "The servers refuse \(name) until it is one of the applications in the spec.")
+            }
         }
     }
 

@@ -1,18 +1,22 @@
 import ArgumentParser
 import AviaryRecords
 import Certificates
+import Configuration
 import EnsemblePlan
 import Ensembles
 import Formats
 import Kubernetes
 import Messages
+import ServerProbes
 
 /// The subcommand `aviary tls`.
 struct TLSCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "tls", abstract: "Show, issue and renew the certificates of 'tls: auto'.",
+        commandName: "tls",
+        abstract: "Show, issue, renew and revoke the certificates of 'tls: auto'.",
         subcommands: [
-            Status.self, TLSClientCommand.self, TLSSecretCommand.self, Renew.self, ReplaceCA.self,
+            Status.self, TLSClientCommand.self, TLSSecretCommand.self, Renew.self,
+            TLSRevokeCommand.self, ReplaceCA.self,
         ],
         defaultSubcommand: Status.self)
 
@@ -92,7 +96,11 @@ struct TLSCommand: ParsableCommand {
             help: "End the old CA: applications with old files cannot connect any more.")
         var finish = false
 
-        @Flag(name: .long, help: "With --finish: refuse if an application has no new files yet.")
+        @Flag(
+            name: .long,
+            help:
+                "With --finish: refuse if an application has no new files yet, or still uses its old ones."
+        )
         var ifAllRenewed = false
 
         @OptionGroup var options: Options
@@ -110,7 +118,13 @@ struct TLSCommand: ParsableCommand {
                         "No replacement is open, so the CA stays. To begin one: \(run: .tlsReplaceCA)"
                     )
                 }
-                if finish { try nameOldApplications(of: folder) }
+                if finish, let record = try folder.loadAuthority(), record.phase != .single,
+                    let spec = try folder.load()
+                {
+                    try nameOldApplications(of: folder)
+                    try nameOldClients(
+                        ClientCensus(of: spec, in: folder), newest: record.newest.subject)
+                }
                 try keeper.replaceAuthority(finishing: finish)
                 try keeper.settle(seconds: wait.timeout)
                 try show(folder, options.output)
@@ -118,9 +132,12 @@ struct TLSCommand: ParsableCommand {
         }
 
         private func replace(in pod: Pod) async throws {
-            guard !ifAllRenewed else {
-                throw LauncherError(
-                    .misused, "pods keep no list of certificates, so --if-all-renewed cannot tell")
+            if finish, let server = options.ensemble.ownServer {
+                ClientSecurity.ofEnvironment = server.securityOfMembers
+                pod.followAddresses()
+                try nameOldClients(
+                    ClientCensus(of: server.spec(), in: nil, authentication: server.authentication),
+                    newest: await pod.newestAuthority())
             }
             let isOpen = try await pod.replaceAuthority(finishing: finish, seconds: wait.timeout)
             let text: Message =
@@ -131,6 +148,16 @@ struct TLSCommand: ParsableCommand {
             options.output.show(
                 .fields(["ensemble": .string(pod.set), "replacing": .bool(isOpen)]),
                 Program.text(text))
+        }
+
+        private func nameOldClients(_ census: ClientCensus, newest: String?) throws {
+            let old = census.users { $0.issuer != newest }
+            let text =
+                "these clients still use the old CA, and need their new files to reconnect: \(old.joined(separator: ", "))"
+            for line in (old.isEmpty ? [] : [text]) + census.gaps {
+                if ifAllRenewed { throw LauncherError(line) }
+                Program.note("warning: " + line)
+            }
         }
 
         private func nameOldApplications(of folder: EnsembleFolder) throws {
@@ -168,10 +195,7 @@ struct TLSCommand: ParsableCommand {
             ])
         }
         let issued = CertificateKeeper(folder).issued
-        let applications = issued.map {
-            "The certificate of \($0.name) expires at \(time($0.end))"
-                + ($0.isSigned(by: record.newest) ? "" : ", or with the old CA")
-        }
+        let (applications, certificates) = try applications(of: folder, newest: record.newest)
         let fields = issued.map {
             JSONValue.fields([
                 "name": .string($0.name), "expires": .string(time($0.end)),
@@ -184,12 +208,49 @@ struct TLSCommand: ParsableCommand {
             .fields([
                 "ensemble": .string(folder.name), "caExpires": JSONValue(authorityEnd.map(time)),
                 "replacing": .bool(record.phase != .single), "servers": .list(rows),
-                "applications": .list(fields),
+                "applications": .list(fields), "certificates": certificates,
             ]), (table.lines(width: nil) + [""] + applications + [last]).joined(separator: "\n"))
         guard record.phase != .single else { return }
         Program.note(
             "The CA is being replaced. Give each application new files: \(run: .tlsClient, "NAME"). "
                 ++ "Then end the old CA: \(run: .tlsReplaceCA, "--finish")")
+    }
+
+    /// Returns a line and a JSON object for each certificate of an application that is on record or in use.
+    private static func applications(of folder: EnsembleFolder, newest: CertificateAuthority) throws
+        -> ([String], JSONValue)
+    {
+        let used = try folder.load().map { ClientCensus(of: $0, in: folder).certificates } ?? []
+        var all = CertificateKeeper(folder).allIssued.map {
+            (
+                name: $0.name, serial: $0.serial, end: $0.end, isOld: !$0.isSigned(by: newest),
+                isRevoked: $0.isRevoked
+            )
+        }
+        all += used.filter { !all.map(\.serial).contains($0.serial) }.map {
+            (
+                String($0.subject.dropFirst("CN=".count)), $0.serial, $0.end,
+                $0.issuer != newest.subject, false
+            )
+        }
+        let states = all.map {
+            $0.isRevoked ? "revoked" : used.map(\.serial).contains($0.serial) ? "in use" : "issued"
+        }
+        let table = TextTable(columns: [
+            .init(title: "APPLICATION", rank: 0, cells: all.map(\.name)),
+            .init(
+                title: "STATE", rank: 0,
+                cells: zip(all, states).map { $1 + ($0.isOld ? ", old CA" : "") }),
+            .init(title: "EXPIRES", rank: 0, cells: all.map { time($0.end) }),
+            .init(title: "SERIAL", rank: 0, cells: all.map { $0.serial ?? "-" }),
+        ])
+        let rows = zip(all, states).map {
+            JSONValue.fields([
+                "name": .string($0.name), "serial": JSONValue($0.serial), "state": .string($1),
+                "expires": .string(time($0.end)), "oldCA": .bool($0.isOld),
+            ])
+        }
+        return (all.isEmpty ? [] : table.lines(width: nil) + [""], .list(rows))
     }
 
     private static func word(for state: CertificatePlanner.Holder) -> String {

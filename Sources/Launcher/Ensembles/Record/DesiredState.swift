@@ -278,6 +278,12 @@ package struct DesiredState {
         try checkStandIns(meant)
         if !new.isCount { usedIDs.formUnion(new.servers.map(\.id)) }
         var result = meant.naming(spec)
+        try result.checkApplications()
+        if new.applications == nil, spec.hasApplications {
+            notes.append(
+                "The spec has no key applications, so all of them stay. 'applications: {}' removes them."
+            )
+        }
         result.ssh = new.ssh ?? spec.ssh
         result.isCount = spec.isCount
         result.name = spec.name

@@ -1,6 +1,7 @@
 // The format of the spec that the launcher saves in the ensemble's folder: one fact per line, with
 // all ports.
 
+import Configuration
 import Formats
 package import Specs
 
@@ -15,6 +16,7 @@ package enum EnsembleRecord {
         if let supervise = spec.supervise { lines.append("supervise \(supervise)") }
         if let repair = spec.repair { lines.append("repair \(repair.json.text)") }
         if let backup = spec.backup { lines.append("backup " + backup.json.text) }
+        if let all = spec.applications { lines.append("applications " + all.json.text) }
         if let listen = spec.listen { lines.append("listen \(listen)") }
         if let base = spec.portBase { lines.append("ports \(base)") }
         if let tls = spec.tls { lines.append("tls " + tls.words.joined(separator: " ")) }
@@ -88,6 +90,10 @@ package enum EnsembleRecord {
         case "repair": spec.repair = RepairSpec.parse(String(line.dropFirst("repair ".count)))
         case "backup":
             spec.backup = JSONValue(parsing: String(line.dropFirst(7))).map { BackupSpec($0) }
+        case "applications":
+            spec.applications = JSONValue(parsing: String(line.dropFirst(13))).map {
+                Applications($0)
+            }
         case "image": spec.image = String(line.dropFirst("image ".count))
         case "listen": if words.count == 2 { spec.listen = String(words[1]) }
         case "ports": spec.portBase = Int(words[1])

@@ -102,7 +102,7 @@ extension UsageReport {
                     key: name(row["key"]), partner: name(row["partner"]), usage: Usage(row),
                     load: row["load"].flatMap(Usage.number),
                     delay: row["delayed_ms"].flatMap(Usage.number).flatMap { Int64(exactly: $0) }
-                        ?? 0)
+                        ?? 0, quota: row["quota_share"].flatMap(Usage.number))
             }, total: Usage(answer["total"] ?? .null))
     }
 }
@@ -138,7 +138,7 @@ extension UsageReport.Row {
             "notificationsPerSecond": .decimal(usage[.notifications]),
             "sessionsPerSecond": .decimal(usage[.sessions]),
             "delayedMilliseconds": .integer(Int(delay)),
-        ])
+        ]).setting("quotaShare", quota.map(JSONValue.decimal))
     }
 }
 

@@ -44,6 +44,8 @@ package struct ServerStatus: Sendable {
     package var slowTimes: [String: Int] = [:]
     /// The number of early warnings by kind; empty if there is none.
     package var earlyWarnings: [String: Int] = [:]
+    /// Whether the server has TLS or logins, but every client may change `/`.
+    package var isRootOpen = false
     /// The sentences of these warnings, as far as the server tells them.
     package var warnings: [ServerWarning] = []
     /// The digest of the server's tree at its last zxid.
@@ -170,6 +172,7 @@ package struct ServerStatus: Sendable {
             if count > 0 { earlyWarnings[kind] = count }
         }
         warnings = answer.figures.warnings
+        isRootOpen = answer.figures.count("zk_root_open") == 1
         digests = TreeDigests(answer.figures["zk_tree_digest"])
         leaderDigests = TreeDigests(answer.figures["zk_leader_tree_digest"])
         read(configuration: answer.configuration)

@@ -18,7 +18,7 @@ package final class PortRelay {
     /// The port of this machine.
     package let port: Int
     /// The command that connects its input and output to the port of the server.
-    private let command: [String]
+
     private let connections: Connections
     private let source: any DispatchSourceRead
 
@@ -30,11 +30,7 @@ package final class PortRelay {
         to port: Int, at host: String = "localhost", of folder: ServerFolder,
         accepts: @escaping @Sendable (String) -> Bool
     ) throws(LauncherError) {
-        let place = ProbeAddress(host: host, port: port)
-        let command =
-            folder.needsTLSRelay
-            ? folder.adminTunnel(port) : folder.host.tunnel(to: place, of: folder)
-        guard let command else { return nil }
+        guard let command = PortRelay.command(to: port, at: host, of: folder) else { return nil }
         try self.init(
             through: command, at: port, gate: folder.needsTLSRelay ? TunnelGate(accepts) : nil)
     }
@@ -52,17 +48,30 @@ package final class PortRelay {
             throw LauncherError("port \(socket.port): \(error)")
         }
         port = socket.port
-        self.command = command
-        let connections = Connections(gate)
+        let connections = Connections(command, gate)
         self.connections = connections
         source = DispatchSource.makeReadSource(
             fileDescriptor: listener, queue: DispatchQueue(label: "relay"))
-        source.setEventHandler { PortRelay.accept(listener, command, connections) }
+        source.setEventHandler { PortRelay.accept(listener, connections) }
         source.setCancelHandler { socket.close() }
         source.resume()
     }
 
     deinit { close() }
+
+    private static func command(to port: Int, at host: String, of folder: ServerFolder) -> [String]?
+    {
+        folder.needsTLSRelay
+            ? folder.adminTunnel(port)
+            : folder.host.tunnel(to: ProbeAddress(host: host, port: port), of: folder)
+    }
+
+    /// Leads new connections to another server of the same ensemble.
+    package func lead(to port: Int, at host: String, of folder: ServerFolder) {
+        connections.command.withLock {
+            $0 = PortRelay.command(to: port, at: host, of: folder) ?? $0
+        }
+    }
 
     /// Ends all connections, and closes the port.
     package func close() {
@@ -75,15 +84,15 @@ package final class PortRelay {
 
     /// The reason why the server's port cannot be reached; nil if it can be.
     package var problem: String? {
-        let result = Command.run(command, seconds: 10)
+        let result = Command.run(connections.command.withLock { $0 }, seconds: 10)
         return result.code == 0 ? nil : result.complaint
     }
 
-    private static func accept(_ listener: CInt, _ command: [String], _ connections: Connections) {
+    private static func accept(_ listener: CInt, _ connections: Connections) {
         while let socket = try? StreamSocket.accept(listener) {
             // The program gets a copy.
             defer { Descriptor.close(socket) }
-            connections.begin(command, socket)
+            connections.begin(connections.command.withLock { $0 }, socket)
         }
     }
 
@@ -93,7 +102,12 @@ package final class PortRelay {
             ([], false, false))
         private let gate: TunnelGate?
 
-        init(_ gate: TunnelGate?) { self.gate = gate }
+        let command: Mutex<[String]>
+
+        init(_ command: [String], _ gate: TunnelGate?) {
+            self.command = Mutex(command)
+            self.gate = gate
+        }
 
         /// Returns a new descriptor from which a program reads what the caller may send.
         private func input(from socket: CInt) -> CInt? {

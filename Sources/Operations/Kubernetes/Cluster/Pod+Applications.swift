@@ -1,6 +1,7 @@
 // The certificates of applications, from the pods' own CA.
 
 import Certificates
+import Configuration
 import ContainerImage
 package import Formats
 import Messages
@@ -37,5 +38,44 @@ extension Pod {
             "metadata": .fields(["name": .string("\(set)-tls-\(application)")]),
             "data": .object(files.map { JSONValue.Field($0.name, JSONValue(secret: $0.bytes)) }),
         ])
+    }
+
+    /// The name of the CA that signs for applications.
+    package func newestAuthority() async throws -> String? {
+        try await authorities(KubernetesAPI()).newest.subject
+    }
+
+    static let markOfApplications = "/conf/applications"
+
+    /// Whether commands in this pod need the administrator's login to see the data.
+    package var hasApplications: Bool { FileStatus(Pod.markOfApplications) != nil }
+
+    /// Fills the Secrets that the chart has made for applications; returns the names of the changed ones.
+    func renewSecrets(of all: [Application], revoked: Set<String>, _ api: KubernetesAPI)
+        async throws -> [String]
+    {
+        let names = all.filter { $0.logins.isEmpty && $0.subjects == ["CN=\($0.name)"] }.map(\.name)
+        guard !names.isEmpty, let orders = try PodCertificateOrders(inEnvironmentOf: self) else {
+            return []
+        }
+        // Most applications read their files only when they start.
+        let lifetime = 4 * min(orders.lifetime, PodCertificateOrders.usualLifetime)
+        let trusted = try await authorities(api).trusted
+        var renewed: [String] = []
+        for name in names {
+            let stored = try await api.get(.secrets, "\(set)-app-\(name)")
+            if let own = stored.secretText("client.pem").flatMap({ ClientCertificate(pem: $0) }),
+                own.end - Int64(WallClock.seconds()) > lifetime / 3, !revoked.contains(own.serial),
+                stored.secretText("ca.pem") == trusted
+            {
+                continue
+            }
+            let new = try await secret(for: name, lifetime: lifetime, folder: "/run/zookeeper-tls")
+            _ = try await api.update(.secrets, "\(set)-app-\(name)") { _ in
+                new["data"]?.fields ?? []
+            }
+            renewed.append("\(set)-app-\(name)")
+        }
+        return renewed
     }
 }

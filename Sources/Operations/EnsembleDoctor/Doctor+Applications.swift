@@ -1,0 +1,37 @@
+import Configuration
+import Ensembles
+import Messages
+import Runtimes
+import ServerHosts
+
+extension Doctor {
+    func examineRoot() -> [Finding] {
+        guard facts.servers.contains(where: { $0.isRootOpen && $0.mode != nil }) else { return [] }
+        return [
+            Finding(
+                "root-open", .hint,
+                "/ is open: each application can delete or change the znodes of others, because ACLs are not inherited",
+                remedy: facts.isExternal
+                    ? byHand("set the chart's value applications, or an ACL on every znode")
+                    : editSpec("add 'applications: {NAME: {path: /NAME}}'"))
+        ]
+    }
+
+    /// Finds servers that admit clients which the launcher's record shuts out.
+    static func access(of ensemble: ManagedEnsemble) -> [Finding] {
+        let (spec, revoked) = (ensemble.spec, CertificateKeeper(ensemble.folder).revoked)
+        guard spec.hasApplications || !revoked.isEmpty, !ensemble.isChanging else { return [] }
+        let census = ClientCensus(of: spec, in: ensemble.folder)
+        let differs = census.policies.contains {
+            $0.applications != spec.applications ?? $0.applications
+                || !revoked.isSubset(of: $0.revoked)
+        }
+        guard differs || census.hasOtherProgram else { return [] }
+        return [
+            Finding(
+                "access-differs", .error,
+                "some servers do not follow the applications or the revoked certificates on record",
+                remedy: "\(census.hasOtherProgram ? spec.upgrade : Remedy(.apply))")
+        ]
+    }
+}

@@ -1,0 +1,111 @@
+import Configuration
+import Ensembles
+import Formats
+import Messages
+import Runtimes
+import ServerDriver
+import ServerHosts
+import Specs
+import Storage
+import Synchronization
+import SystemCalls
+
+/// Carries out the chart's values `applications` and `tls.revoked` while this pod's server leads.
+final class PodAccess {
+    /// The two values, as annotations of the StatefulSet.
+    private struct Wish: Equatable, Sendable {
+        let applications: String?
+        let revoked: Set<String>
+        /// Pods of an earlier release may still lead.
+        let isRolling: Bool
+    }
+
+    private struct Outcome: Sendable {
+        /// The wish that is in the tree.
+        var done: Wish?
+        var events: [String] = []
+        var warning: String?
+    }
+
+    private final class Mailbox: Sendable { let outcome = Mutex<Outcome?>(nil) }
+
+    private static let seconds = 15.0
+
+    private let context: PodContext
+    private let access: EnsembleAccess
+    private let mailbox = Mailbox()
+    /// A large subtree takes minutes, so the work has a task of its own.
+    private var task: Task<Void, Never>?
+    private var last = Outcome()
+    private var begun: (wish: Wish, time: Double)?
+
+    init(_ context: PodContext, _ access: EnsembleAccess) {
+        (self.context, self.access) = (context, access)
+    }
+
+    var warning: String? { last.warning }
+
+    func pass() {
+        if let outcome = mailbox.outcome.withLock({ $0.take() }) {
+            (last, task) = (task?.isCancelled == true ? Outcome() : outcome, nil)
+            for text in outcome.events { context.events.step("Applications", text) }
+        }
+        let (cluster, now) = (context.watch.state, context.thread.now)
+        guard cluster.isCurrent, let set = cluster.set, set.replicas > 0 else { return }
+        let serials = (set.wishes["revoked"] ?? "").split(separator: " ").compactMap {
+            ClientCertificate.serial(String($0))
+        }
+        let wish = Wish(
+            applications: set.wishes["applications"], revoked: Set(serials),
+            isRolling: set.isRolling)
+        if wish.applications?.hasPrefix("{") == true, !context.pod.hasApplications {
+            LauncherFile.writeNote("", to: Pod.markOfApplications, POSIXFileSystem())
+        }
+        let isLeader = context.control.standing()?.isLeader == true
+        if !isLeader || wish != begun?.wish {
+            task?.cancel()
+            (last, begun) = (Outcome(), nil)
+        }
+        guard isLeader, task == nil, now - (begun?.time ?? -.infinity) >= PodAccess.seconds else {
+            return
+        }
+        begun = (wish, now)
+        task = Task.detached {
+            [pod = context.pod, api = context.api, access, mailbox, done = last.done] in
+            var outcome = Outcome(done: done)
+            do { try await PodAccess.perform(wish, pod, api, access, &outcome) } catch {
+                outcome.warning =
+                    "the values applications and tls.revoked are not in force: \(error)"
+            }
+            mailbox.outcome.withLock { $0 = outcome }
+        }
+    }
+
+    private static func perform(
+        _ wish: Wish, _ pod: Pod, _ api: KubernetesAPI, _ access: EnsembleAccess,
+        _ outcome: inout Outcome
+    ) async throws {
+        let wanted = try wish.applications.map { try Applications(spec: $0) }
+        if outcome.done != wish {
+            let report = try await AccessChange(access, seconds: seconds) { Task.isCancelled }.run(
+                revoking: wish.revoked
+            ) { present in
+                guard present != .off else { return wish.isRolling ? nil : wanted }
+                // Helm cannot tell a missing value from one without its last entry.
+                if wanted == nil {
+                    outcome.warning =
+                        "no application is served. Name them in the value applications, or set applications=off"
+                }
+                return wanted ?? .only([])
+            }
+            if outcome.warning == nil { outcome.done = wish }
+            if report.hasChanges {
+                outcome.events.append(
+                    "The access follows the values: \(report.total.counted("znode")) changed")
+            }
+        }
+        for name in try await pod.renewSecrets(of: wanted?.all ?? [], revoked: wish.revoked, api) {
+            outcome.events.append("The Secret \(name) has a new certificate")
+        }
+    }
+}
