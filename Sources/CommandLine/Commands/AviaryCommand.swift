@@ -70,7 +70,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "For the shell",
-                subcommands: [CompletionCommand.self, ManualCommand.self]),
+                subcommands: [CompletionCommand.self, ManualCommand.self, VersionCommand.self]),
         ])
 
     /// Creates the command with default values; ArgumentParser then fills them in.
@@ -113,14 +113,15 @@ package struct AviaryCommand: AsyncParsableCommand {
             return
         }
         let words = Array(Program.arguments.dropFirst())
-        if words == ["--version"] {
+        if words == ["--version"] || words == ["version"] {
             // Scripts take standard output for the version.
             Program.show(configuration.version)
             Program.note(origin(commit: commit, tag: tag))
             return
         }
         if let word = words.first,
-            let complaint = shellCommand(words) ?? unknownSubcommand(word) ?? negativeNumber(words)
+            let complaint = shellCommand(words) ?? unknownSubcommand(word) ?? mistypedInnerCommand(
+                words) ?? negativeNumber(words)
         {
             Program.note("aviary: " ++ complaint)
             exit(withError: ExitCode(ExitStatus.misused.rawValue))
@@ -154,7 +155,11 @@ package struct AviaryCommand: AsyncParsableCommand {
             }
         } catch {
             InterruptedEnd.perform()
-            exit(withError: error)
+            let (text, code) = (fullMessage(for: error), exitCode(for: error))
+            if !text.isEmpty {
+                code == .success ? Program.show(Program.wrapped(text)) : Program.note(text)
+            }
+            exit(withError: code)
         }
     }
 
@@ -216,5 +221,21 @@ package struct AviaryCommand: AsyncParsableCommand {
     private static func meantSubcommand(_ word: String, among subcommands: [String]) -> String? {
         synonyms[word] ?? subcommands.first { $0.sorted() == word.sorted() }
             ?? NearestWord.of(word, in: subcommands)
+    }
+
+    /// Returns the complaint about a word such as `clinet` in `aviary tls clinet`.
+    static func mistypedInnerCommand(_ words: [String]) -> Message? {
+        guard words.count > 1, ["tls", "tree"].contains(words[0]), !words[1].hasPrefix("-"),
+            let outer = configuration.subcommands.first(where: {
+                $0.configuration.commandName == words[0]
+            })
+        else { return nil }
+        let names = outer.configuration.subcommands.compactMap { $0.configuration.commandName }
+        guard !names.contains(words[1]) else { return nil }
+        let hint = meantSubcommand(words[1], among: names).flatMap {
+            names.contains($0) ? " Did you mean \($0)?" : nil
+        }
+        return
+            "unknown subcommand \(words[0]) \(words[1]).\(hint ?? "") There are: \(names.joined(separator: ", "))"
     }
 }

@@ -43,7 +43,7 @@ extension ChangePlan {
         let parts = zip(ending, counts).map { "\($1) at server \($0.step.server?.number ?? 0)" }
         let total = counts.reduce(0, &+)
         guard total > 0 else { return "No application is connected to these servers." }
-        return "This ends \(total.counted("connection")): \(parts.joined(separator: ", "))."
+        return "This closes \(total.counted("connection")): \(parts.joined(separator: ", "))."
             + (ending.count > 1 ? " A client that moves to a later one reconnects again." : "")
     }
 

@@ -92,7 +92,7 @@ package struct ChangePlanner: Sendable {
         // credential.
         guard case .blocked(let reason, _) = decision else { return decision }
         return .blocked(
-            reason: reason + ". It needs the restart to learn the operator's new credential",
+            reason: reason + ". It needs the restart to learn the administrator's new password",
             advice: "the same again with --accept-outage")
     }
 

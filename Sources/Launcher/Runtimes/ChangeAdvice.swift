@@ -84,7 +84,7 @@ extension ChangeAdvice {
         case .notUpToDate(let limit):
             if rollBack == nil { return missing(id, limit.text) }
             what = "is not up to date \(limit.text)"
-        case .endedAfterStarts(let count): what = "ended after each of \(count) starts"
+        case .endedAfterStarts(let count): what = "exited after each of \(count) starts"
         case .notStarted(let error): what = "does not start (\(error))"
         }
         let usual: Message =

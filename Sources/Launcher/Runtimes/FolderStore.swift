@@ -138,7 +138,7 @@ final class FolderStore: EnsembleStore {
                 "another command has just made a new credential. Type the same again")
         }
         tell(
-            "the operator's credential was missing: \(folder.path)/operator is a new one, and each "
+            "the administrator's password was missing: \(folder.path)/operator is a new one, and each "
                 ++ "server restarts to learn its digest")
     }
 

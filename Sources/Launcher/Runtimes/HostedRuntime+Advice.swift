@@ -52,11 +52,11 @@ extension HostedRuntime: ChangeAdvice {
         let text: Message =
             switch code {
             case .noAuth where folder.isCredentialLost:
-                "the operator's credential in \(folder.path) is missing. Type: "
+                "the administrator's password in \(folder.path) is missing. Type: "
                     ++ "\(folder.credentialRemedy), which makes a new one and restarts each server "
                     ++ "with its digest; then the same again"
             case .noAuth:
-                "the servers do not accept the operator's credential in \(folder.path). "
+                "the servers do not accept the administrator's password in \(folder.path). "
                     ++ "Type: \(run: .down), then \(run: .up)"
             case .reconfigDisabled, .unimplemented:
                 "the servers were started with reconfigEnabled=false, so their members "

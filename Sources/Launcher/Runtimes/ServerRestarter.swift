@@ -102,7 +102,7 @@ package struct OperatorRestarter: ServerRestarter {
 
     package func restart(_ turn: RollTurn) throws {
         try turn.awaitOperator(
-            "restart \(turn.subject). This command waits until it has restarted. Ctrl-C ends it")
+            "restart \(turn.subject). This command waits until it has restarted. Ctrl-C stops it")
     }
 }
 
@@ -133,10 +133,10 @@ package struct CommandRestarter: ServerRestarter {
         let ending =
             switch result.code {
             case CommandResult.tookTooLong:
-                "has not ended after \(Int(roll.seconds)) s, and was stopped with all that it had "
+                "has not exited after \(Int(roll.seconds)) s, and was stopped with all that it had "
                     + "started. It must leave the server in the background"
-            case 129..<193: "was ended by signal \(result.code - 128)"
-            default: "ended with exit status \(result.code)"
+            case 129..<193: "was killed by signal \(result.code - 128)"
+            default: "exited with status \(result.code)"
             }
         let lines = result.output.split(separator: "\n").suffix(20).map { "\n  \($0)" }
         let output =

@@ -47,7 +47,9 @@ package struct BackupSpec: Equatable, Sendable {
 
     /// Returns the changes without the text of a command, which may hold a password.
     package static func differences(_ old: BackupSpec?, _ new: BackupSpec?) -> [SpecDifference] {
-        if old != nil, new == nil { return [SpecDifference(kind: .reach, text: "the backup ends")] }
+        if old != nil, new == nil {
+            return [SpecDifference(kind: .reach, text: "the backup stops")]
+        }
         return keys.compactMap { name, path in
             let (before, after) = (old?[keyPath: path], new?[keyPath: path])
             guard before != after else { return nil }

@@ -36,7 +36,12 @@ package struct RepairSpec: Equatable, Sendable {
 
 extension SpecReader {
     mutating func flag(_ node: YAMLNode?, _ what: String) -> Bool? {
-        word(node, what, of: ["true", "false"]).map { $0 == "true" }
+        // The booleans of YAML 1.1, which tools such as Ansible write.
+        if case .scalar(let text, _)? = node?.content {
+            if ["true", "yes", "on"].contains(text.lowercased()) { return true }
+            if ["false", "no", "off"].contains(text.lowercased()) { return false }
+        }
+        return word(node, what, of: ["true", "false"]).map { $0 == "true" }
     }
 
     /// Reads the key `repair`; `config` has the keys of zoo.cfg of all servers.

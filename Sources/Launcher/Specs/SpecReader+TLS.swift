@@ -36,6 +36,12 @@ extension SpecReader {
 
     private mutating func tls(_ node: YAMLNode) -> TLSSpec? {
         let choices = TLSSpec.Certificates.allCases.map(\.rawValue)
+        // Tools that rewrite YAML turn `off` into `false`.
+        if case .scalar(let text, _) = node.content,
+            ["off", "false", "no"].contains(text.lowercased())
+        {
+            return TLSSpec(.off)
+        }
         guard case .mapping = node.content else {
             return word(node, "tls", of: choices).flatMap(TLSSpec.Certificates.init).map {
                 TLSSpec($0)

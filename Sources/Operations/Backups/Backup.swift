@@ -202,7 +202,7 @@ package final class Backup {
         // What a server advises after a semicolon is for its operator.
         let cause =
             ending.reason?.split(separator: "; ").first.map(String.init)
-            ?? "it ended with exit code \(ending.code)"
+            ?? "it exited with code \(ending.code)"
         let reason = Message(cause) ++ ending.advice
         // A wrong setting does not become right.
         guard hasBegun || watch.complete != nil || ![2, 3].contains(ending.code) else {
@@ -216,7 +216,7 @@ package final class Backup {
             if let damaged { try setAside(damaged) }
             return true
         }
-        say("the observer has ended: \(reason). It starts again in \(Int(pause)) s")
+        say("the observer has stopped: \(reason). It starts again in \(Int(pause)) s")
         problem = reason.plainText
         delay(now)
         return false

@@ -53,7 +53,7 @@ package final class BackupKeeper {
         let isRunning = !processes().isEmpty
         if wasRunning, !isRunning {
             let reason = folder.backupReport?.problem.map { ": \($0)" } ?? ""
-            tell("the backup has ended\(reason)")
+            tell("the backup has stopped\(reason)")
         }
         wasRunning = isRunning
         let now = MonotonicClock.seconds()

@@ -269,7 +269,7 @@ final class StreamRun: Sendable {
         if !isTold {
             complain(
                 isStopped
-                    ? "waiting for the command, which has not read everything. Ctrl-C ends at once"
+                    ? "waiting for the command, which has not read everything. Ctrl-C stops at once"
                     : "the command has read nothing for a minute. With --keep, old files wait for it "
                         + "at most a day")
         }

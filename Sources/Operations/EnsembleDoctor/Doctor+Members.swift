@@ -158,7 +158,7 @@ extension Doctor {
             findings.append(
                 Finding(
                     "credential-missing", .warning,
-                    "the operator's credential is missing: the members cannot be changed without a "
+                    "the administrator's password is missing: the members cannot be changed without a "
                         + "new one",
                     remedy: command(.apply)
                         ++ "   # creates one, and each server restarts to learn it"))
@@ -167,7 +167,7 @@ extension Doctor {
             findings.append(
                 Finding(
                     "credential-public", .error,
-                    "other users can read the operator's credential, \(file)",
+                    "other users can read the administrator's password, \(file)",
                     remedy: "chmod 600 \(file)", repair: .makePrivate(file)))
         }
         for server in known where !canBeAsked(server) {

@@ -103,7 +103,7 @@ extension Doctor {
                     "server-down", isHarmless ? .warning : .error,
                     server: server.id,
                     "server \(server.id) does not run"
-                        + (server.failure.map { ". It ended when it was started: \($0)" }
+                        + (server.failure.map { ". It exited when it was started: \($0)" }
                             ?? (server.isStoppedOnPurpose ? ": it was stopped" : "")),
                     remedy: server.damage != nil
                         ? replacement(of: server)

@@ -81,7 +81,7 @@ extension Doctor {
                 ++ "   # after you have renewed the file"
         case .files, .tree:
             let task =
-                "check the disk, and jobs that delete files. The next start ends this warning"
+                "check the disk, and jobs that delete files. The next start clears this warning"
             guard !facts.isExternal else { return byHand(task) }
             return command(.logs, ids) ++ "   # \(task)"
         }

@@ -49,7 +49,7 @@ struct FaultDriver {
         self.mark = mark
         self.isLoud = isLoud
         self.show = show
-        try LauncherFile.write("Delete this file to end the faults.\n", to: mark)
+        try LauncherFile.write("Delete this file to stop the faults.\n", to: mark)
     }
 
     /// Does what is due.

@@ -52,7 +52,7 @@ package struct TestRun {
         let isLocal = (spec?.servers ?? []).allSatisfy {
             ["localhost", "127.0.0.1"].contains($0.host)
         }
-        return isLocal && !isEncrypted ? ServerLinks() : nil
+        return isLocal && !isEncrypted && spec?.tlsStage ?? .off == .off ? ServerLinks() : nil
     }
 
     /// Starts the servers, and waits for at most `timeout` seconds until they are ready.
@@ -107,10 +107,16 @@ package struct TestRun {
                 $0, ensemble, links, mark: home + "/.faults", isLoud: showsFaults,
                 show: context.note)
         }
-        let variables =
+        var variables =
             ConnectVariables.all(ensemble.spec.connectString)
             + ["AVIARY_HOME=\(home)", "\(PassingFiles.variable)="]
             + (faults.map { ["AVIARY_FAULTS=\($0.mark)"] } ?? [])
+        if ensemble.spec.hasOwnCA {
+            let name = ensemble.spec.applications?.all.first?.name ?? "test"
+            _ = try CertificateKeeper(ensemble.folder).issue(
+                client: name, lifetime: Int64(TLSSpec.usualLifetime), to: home + "/.tls")
+            variables.append("ZOOKEEPER_TLS=\(home)/.tls")
+        }
         let group = try GuardedGroup(endsAll: true, context)
         var nextLook = 0.0
         let code = group.runBlocking(command, adding: variables) {

@@ -117,7 +117,7 @@ final class PodLeader {
             events.state(.info, "Waiting", "Waiting until \(name) runs and has all data")
         case .add(let member): events.step("Adding", "Adding \(name) as \(member.role)")
         case .remove: events.step("Removing", "Removing \(name) from the members")
-        case .stop: events.step("Removed", "\(name) has left the ensemble, and may end")
+        case .stop: events.step("Removed", "\(name) has left the ensemble, and may exit")
         case .awaitQuorum, .confirm: break
         default: events.step("Changing", "Next step: \(step.text)")
         }
@@ -146,10 +146,11 @@ final class PodLeader {
         change = nil
         let heir = pod.name(of: id)
         switch await session.handOver(to: id, members: nil, version: -1) {
-        case nil: events.step("HandOver", "\(pod.name) ends, and hands the leadership to \(heir)")
+        case nil:
+            events.step("HandOver", "\(pod.name) terminates, and hands the leadership to \(heir)")
         // The change of the leader can close the connection before the answer comes.
         case .connectionLoss?:
-            events.step("HandOver", "\(pod.name) ends, and has asked \(heir) to lead")
+            events.step("HandOver", "\(pod.name) terminates, and has asked \(heir) to lead")
         case let code?:
             events.state(
                 .warning, "HandOver", "\(pod.name) could not hand over to \(heir): \(code)")

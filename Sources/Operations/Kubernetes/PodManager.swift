@@ -50,7 +50,7 @@ final class PodManager {
         let duties = PodDuties(pod: pod, standing: standing, cluster: context.watch.state)
         context.watch.resolve(standing.members)
         if isTerminating, await leave(duties) { return 200 }
-        control.objection = drainingSince == nil ? duties.objection : "the pod ends"
+        control.objection = drainingSince == nil ? duties.objection : "the pod terminates"
         await keepRecord(duties)
         guard standing.isLeader else {
             await leader.rest()

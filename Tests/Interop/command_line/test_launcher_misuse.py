@@ -67,7 +67,7 @@ def test_a_server_that_ends_at_once_is_reported_with_its_reason(aviary, tmp_path
     shutil.rmtree(tmp_path / "home/local/1/data/version-2")
     (tmp_path / "home/local/1/data/version-2").write_text("a file where a directory should be")
     status, out, err = aviary("up", "--detach", seconds=20)
-    assert status == 1 and "server 1: " in err and "ended at once" in err and "server.log" in err
+    assert status == 1 and "server 1: " in err and "exited at once" in err and "server.log" in err
 
     def refusal():
         """The launcher looks for half a second whether the server ends. On a slow machine it may end later."""

@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.ours, pytest.mark.budget(400)]
 
 LOGIN = {"mechanism": "DIGEST-MD5", "username": "orders", "password": "secret"}
 # These connect to no server, or only to those of Apache ZooKeeper.
-OTHERS = {"attach", "server", "takeover", "schema", "completion", "man"}
+OTHERS = {"attach", "server", "takeover", "schema", "completion", "man", "version"}
 
 
 def closed_spec(folder: pathlib.Path, tls: str = "auto", more: str = "") -> pathlib.Path:

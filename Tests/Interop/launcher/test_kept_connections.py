@@ -68,7 +68,7 @@ def test_a_roll_costs_each_client_one_connection_and_says_so(launcher):
     with BusyClients(addresses, each=2) as busy:
         spec = launcher.folder / "orders.yaml"
         spec.write_text(spec.read_text().replace('"config": {', '"config": {"syncLimit": 6, '))
-        assert "This ends 6 connections: 2 at server" in launcher.do("plan", spec, code=2)
+        assert "This closes 6 connections: 2 at server" in launcher.do("plan", spec, code=2)
         assert "Connections of applications dropped: 6." in launcher.do("apply", spec)
         assert sorted(busy.take_dropped()) == sorted(addresses * 2)
 

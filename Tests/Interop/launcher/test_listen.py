@@ -30,7 +30,7 @@ def free_base() -> int:
 def test_new_ensemble_serves_only_this_machine_unless_listen_is_given(aviary):
     first = free_base()
     code, _, err = aviary("up", "--detach", "-n", "1", "--port", str(first))
-    assert code == 0 and "Close it" not in err, err
+    assert code == 0 and "To allow only" not in err, err
     assert [is_open("127.0.0.1", port) for port in ports(first)] == [True, True]
     assert [is_open("127.0.0.2", port) for port in ports(first)] == [False, False]
     assert aviary("down")[0] == 0
@@ -51,7 +51,7 @@ def test_ensemble_of_an_older_release_stays_open_with_advice_to_close_it(aviary,
         words = shlex.split(command)[1:]
         assert aviary(*words, *(["--detach"] if words[0] == "up" else []))[0] == 0, command
     assert is_open("127.0.0.1", first) and not is_open("127.0.0.2", first)
-    assert "Close it" not in aviary("up", "--detach")[2]
+    assert "To allow only" not in aviary("up", "--detach")[2]
 
 
 @pytest.mark.parametrize("setting", ["ssl.keyStore.location: /nosuch.p12", "java.security.auth.login.config: /nosuch.jaas"])

@@ -41,7 +41,7 @@ def test_apply_replaces_a_lost_credential(aviary, folder):
     leader = aviary("leader", "move", "1")
     assert leader[0] == 0 or command in leader[2], leader
     ended, out, _ = aviary("doctor")
-    assert ended == 0 and "credential is missing" in out and "aviary apply -e local   #" in out, out
+    assert ended == 0 and "password is missing" in out and "aviary apply -e local   #" in out, out
     ended, out, _ = aviary("plan")
     assert ended == 2 and out.count("restart server") == 3 and not (folder / "operator").exists(), out
     ended, out, err = aviary("apply", "-e", "local")

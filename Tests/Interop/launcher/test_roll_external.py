@@ -146,7 +146,7 @@ def test_roll_stops_if_the_command_fails_does_nothing_or_does_not_end(tmp_path, 
     # The command `true` restarts no server.
     assert "still answers as before" in refuse(8, "true", "2", "3")
     mark = f"sleep {100 + os.getpid() % 1000}.5"
-    assert "has not ended after 2 s" in refuse(2, f"echo begun; {mark}; echo never")
+    assert "has not exited after 2 s" in refuse(2, f"echo begun; {mark}; echo never")
     # The launcher also ends the processes of the command. A killed process may need a moment to end.
     eventually(lambda: not subprocess.run(["pgrep", "-f", mark], capture_output=True).stdout, 20, "the end of all processes of the command")
 

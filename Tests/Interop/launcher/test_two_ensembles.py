@@ -55,6 +55,7 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
     "supervise": (["--clear"], {0}),
     "tls status": ([], {64}),
     "tls client": (["orders"], {64}),
+    "tls revoke": (["orders"], {64}),
     "tls renew": ([], {64}),
     "tls replace-ca": ([], {64}),
     "lock": (["job", "--", "true"], {69}),
@@ -67,7 +68,7 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
 # These verbs have no ensemble. They use only the files, addresses and folders that the user types.
 WITHOUT_ENSEMBLE = {
     "entrypoint", "host-service", "admin-passage",
-    "server", "ls", "use", "check", "generate", "render", "import", "schema", "completion", "man", "help",
+    "server", "ls", "use", "check", "generate", "render", "import", "schema", "completion", "man", "version", "help",
     "test", "command-guard", "backup-observer", "tls secret",
 }
 

@@ -152,7 +152,7 @@ def test_leader_is_deleted_evicted_and_drained(three: Namespace) -> None:
             three.kubectl("uncordon", node)
         three.wait_members(3)
         say(f"{way} the leader: {writer.pause()} s")
-    assert sum(" ends, and ha" in each for each in three.events()) >= 3
+    assert sum(" terminates, and ha" in each for each in three.events()) >= 3
     writer.check()
 
 

@@ -70,7 +70,7 @@ def test_running_release_is_closed_and_stays_manageable(cluster: Namespace, tmp_
     cluster.kubectl("delete", "events", "--field-selector", "reason=HandOver")
     cluster.kubectl("delete", "pod", cluster.pod(wanted))
     cluster.wait_members(3)
-    assert any(each.startswith(f"{cluster.pod(wanted)} ends, and") for each in cluster.events())
+    assert any(each.startswith(f"{cluster.pod(wanted)} terminates, and") for each in cluster.events())
 
     cluster.aviary(0, "cli", "create", "/precious", "kept")
     seen = eventually(lambda: json.loads(backup("history", "/precious", "--data", "/backup/zookeeper", "--json")), 180, "the backup", 2)

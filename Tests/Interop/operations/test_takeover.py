@@ -33,7 +33,7 @@ def test_the_reported_pause_is_the_one_that_clients_feel(tmp_path, make_ensemble
         writing.go_on("start", place)
         ran = subprocess.run(["taskset", "-c", str(min(os.sched_getaffinity(0))), places.aviary_binary(), "takeover", ensemble.addresses, "--back",
                               "--switch", "sleep 3; false"], env=aviary.environment, text=True, capture_output=True, stdin=subprocess.DEVNULL)
-        assert ran.returncode == 1 and "ended with exit status 1" in ran.stderr, ran.stderr
+        assert ran.returncode == 1 and "exited with status 1" in ran.stderr, ran.stderr
         # The other servers are Apache ZooKeeper's before the leader restarts, and those choose their leader themselves.
         assert ran.stderr.count(": product Aviary → Apache ZooKeeper") > 2 and "let server" not in ran.stderr, ran.stderr
         writing.go_on("a command that restarts nothing", place)

@@ -56,7 +56,7 @@ import Testing
         ]
         let starter = ServerStarter(line)
         #expect(starter == .parents([line[2], line[1]]))
-        #expect(starter.problem?.contains("end that program first") ?? false)
+        #expect(starter.problem?.contains("stop that program first") ?? false)
         // The kernel gives a script its own name.
         var script = line[1]
         script.name = "keep"

@@ -16,7 +16,7 @@ struct BackupCommand: AsyncParsableCommand {
         discussion: """
             The copy is at most a second behind. 'aviary restore DIR' brings any moment of it \
             back. The ensemble has the work of one more observer, and this program needs as much \
-            memory as a server. It continues where an earlier run has ended. --command gives a \
+            memory as a server. It continues where an earlier run has stopped. --command gives a \
             command the backup as a tar that never ends, for example to store it elsewhere.
             """)
 
@@ -39,7 +39,7 @@ struct BackupCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help:
-            "End the stream after this time, and start the command again with a whole new one: 10m.",
+            "Close the stream after this time, and start the command again with a whole new one: 10m.",
         transform: { try KeepTime($0) })
     var rotate: KeepTime?
 
@@ -48,7 +48,7 @@ struct BackupCommand: AsyncParsableCommand {
         transform: { try KeepTime($0) })
     var trial: KeepTime?
 
-    @Flag(name: .long, help: "Copy the present data, check it by a trial restore, and end.")
+    @Flag(name: .long, help: "Copy the present data, check it by a trial restore, and exit.")
     var once = false
 
     @Option(

@@ -195,7 +195,7 @@ struct ChangeOptions: ParsableArguments {
                         "longestGapMilliseconds", .integer(Int((probe.longestGap * 1000).rounded()))
                     ),
                     JSONValue.Field("droppedConnections", JSONValue(probe.droppedConnections)),
-                ] + more), text)
+                ] + more), Program.wrapped(text))
     }
 }
 
@@ -277,7 +277,7 @@ extension ManagedEnsemble {
         }
         if folder.isCredentialLost {
             Program.note(
-                "the operator's credential of \(folder.name) is lost, so no command can change the "
+                "the administrator's password of \(folder.name) is lost, so no command can change the "
                     ++ "members. '\(folder.credentialRemedy)' creates a new one and restarts every "
                     ++ "server with it")
         }

@@ -50,7 +50,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             this until the server that you named leads.
             """)
 
-    @Argument(help: "The id of the new leader.")
+    @Argument(help: "The id of the new leader.", completion: .serverIDs)
     var id: Int
 
     @Argument(

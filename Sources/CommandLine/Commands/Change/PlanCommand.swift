@@ -72,7 +72,7 @@ struct PlanCommand: AsyncParsableCommand {
                 json = json.setting(
                     "criticalZones", .list(source.wanted.criticalZones().map { .string($0) }))
             }
-            options.output.show(json, lines.joined(separator: "\n"))
+            options.output.show(json, Program.wrapped(lines.joined(separator: "\n")))
             if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
             if hasChanges { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
         }

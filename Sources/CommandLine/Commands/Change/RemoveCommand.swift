@@ -6,7 +6,7 @@ struct RemoveCommand: AsyncParsableCommand {
         commandName: "remove", abstract: "Remove servers from the running ensemble.",
         discussion: "Their files move to the folder 'removed' of the ensemble.")
 
-    @Argument(help: "The ids of the servers.")
+    @Argument(help: "The ids of the servers.", completion: .serverIDs)
     var servers: [ServerArgument]
 
     @OptionGroup var options: ChangeOptions

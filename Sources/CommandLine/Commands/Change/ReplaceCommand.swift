@@ -11,7 +11,7 @@ struct ReplaceCommand: AsyncParsableCommand {
             file with the old id still works, and means the new server.
             """)
 
-    @Argument(help: "The ids of the servers to replace.")
+    @Argument(help: "The ids of the servers to replace.", completion: .serverIDs)
     var servers: [ServerArgument]
 
     @OptionGroup var options: ChangeOptions

@@ -8,7 +8,7 @@ import GuardedCommands
 struct CommandGuard: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "command-guard",
-        abstract: "End a command when the lock for it ends.", shouldDisplay: false)
+        abstract: "Stop a command when its lock is lost.", shouldDisplay: false)
 
     @Argument(help: "The descriptor of the socket.")
     var socket: Int32

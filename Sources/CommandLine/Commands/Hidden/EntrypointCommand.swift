@@ -164,7 +164,7 @@ struct EntrypointCommand: AsyncParsableCommand {
             case .stillRunning: "STILL RUNNING"
             case .noneRuns: "no zookeeper to stop (none runs)"
             case .isFirstProcess:
-                "no zookeeper to stop ('docker stop' ends this container's server)"
+                "no zookeeper to stop ('docker stop' stops this container's server)"
             }
         Program.show("Stopping zookeeper ... \(result)")
     }

@@ -11,7 +11,7 @@ struct ConsoleCommand: ParsableCommand {
         abstract: "Open the console of an ensemble in your browser.",
         discussion: """
             The console is a page that every server shows at its admin port: the state of the \
-            ensemble, its znodes, sessions and locks. You are signed in as the operator.
+            ensemble, its znodes, sessions and locks. You are signed in as the administrator.
             """)
 
     @Argument(
@@ -48,7 +48,8 @@ struct ConsoleCommand: ParsableCommand {
             Program.show(address)
             if !print, try Browser.openConsole(address, of: found.folder) {
                 return Program.note(
-                    "Your browser opens it, signed in as the operator of \(found.folder.name).")
+                    "Your browser opens it, signed in as the administrator of \(found.folder.name)."
+                )
             } else if let host = Browser.remoteHost {
                 Program.note(
                     "Open it in a browser on this machine. For a browser on yours, type there: "
@@ -60,7 +61,8 @@ struct ConsoleCommand: ParsableCommand {
             }
             if found.folder.operatorCredential != nil {
                 Program.note(
-                    "The user and password of the operator are in \(found.folder.path)/operator")
+                    "The user and password of the administrator are in \(found.folder.path)/operator"
+                )
             }
         }
     }

@@ -18,7 +18,8 @@ struct FindingText {
     /// Shows the findings; the command fails if one of them is an error.
     func show(_ output: OutputOptions) throws {
         // Programs take an empty list as a sign of health, so hints are only for people.
-        output.show(.list(findings.filter { $0.severity != .hint }.map(\.json)), text)
+        output.show(
+            .list(findings.filter { $0.severity != .hint }.map(\.json)), Program.wrapped(text))
         if findings.contains(where: { $0.severity == .error }) {
             throw ExitCode(ExitStatus.failed.rawValue)
         }

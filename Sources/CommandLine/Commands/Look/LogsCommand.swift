@@ -5,7 +5,8 @@ import ServerHosts
 /// The subcommand `aviary logs [-f] [ID…]`.
 struct LogsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "logs", abstract: "Show the logs of all servers together, ordered by time.")
+        commandName: "logs",
+        abstract: "Show the log messages of all servers together, ordered by time.")
 
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
@@ -18,7 +19,9 @@ struct LogsCommand: ParsableCommand {
         help: "Show only this many last lines, counted over all servers.")
     var count: Int?
 
-    @Argument(help: "Ids of servers (default: all), and the ensemble, as with --ensemble.")
+    @Argument(
+        help: "Ids of servers (default: all), and the ensemble, as with --ensemble.",
+        completion: .serverIDs)
     var words: [String] = []
 
     private var ids: [Int] { words.compactMap { Int($0) } }

@@ -102,7 +102,7 @@ struct MomentOptions: ParsableArguments {
         transform: Moment.option)
     var from: Moment?
 
-    @Option(name: .long, help: "End at this zxid, time or age.", transform: Moment.option)
+    @Option(name: .long, help: "Stop at this zxid, time or age.", transform: Moment.option)
     var to: Moment?
 
     var period: Period { Period(from: from, to: to) }

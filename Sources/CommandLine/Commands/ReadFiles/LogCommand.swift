@@ -6,7 +6,7 @@ import Messages
 struct LogCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "log",
-        abstract: "Show the transactions in a server's log, one a line.",
+        abstract: "Show the transaction log of a server; 'logs' has its messages.",
         discussion: """
             The server may run meanwhile. Without --values, only the size of data is shown. The messages \
             of the servers are in 'aviary logs'.

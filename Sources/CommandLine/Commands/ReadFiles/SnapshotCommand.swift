@@ -9,7 +9,7 @@ import Storage
 struct SnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot",
-        abstract: "Show the znodes in a server's newest snapshot, one a line.",
+        abstract: "Show the znodes in a server's newest snapshot; 'backup' makes a copy.",
         discussion: """
             It takes no snapshot; 'aviary backup DIR' keeps a copy of the data. The server may run \
             meanwhile. Later changes are in its log: aviary log. Without --values, only the size of \

@@ -64,6 +64,9 @@ struct Readiness {
         // In the foreground aviary must still stop the servers if the terminal is gone.
         let show = isDetached ? output.show : output.showAndGoOn
         let console = console()
+        // The supervisor starts the backup after this.
+        var shown = status
+        if status.backup?.pid == nil { shown.backup = nil }
         let hint = console.map { place in
             "Console: \(place.address ?? "type '\(Remedy(.console).command())'")\n"
         }
@@ -74,7 +77,7 @@ struct Readiness {
                 JSONValue.Field("leftToApply", .list(left.map { .string($0.text) })),
                 JSONValue.Field("console", JSONValue(console?.plannedAddress)),
             ]),
-            StatusTable(status).text(width: Program.size?.width, isColoured: Program.isColoured)
+            StatusTable(shown).text(width: Program.size?.width, isColoured: Program.isColoured)
                 + "\n\n\(hint ?? "")\(status.name) is ready in \(milliseconds) ms; clients connect to \(addresses)"
         )
     }
@@ -102,7 +105,7 @@ struct Readiness {
         _ = try? ensemble.stop(started)
         let path = ended.first?.0.logPath ?? ensemble.folder.path
         return LauncherError(
-            "\(ended.count) of \(status.servers.count) servers of \(status.name) ended at "
+            "\(ended.count) of \(status.servers.count) servers of \(status.name) exited at "
                 ++ "once, so the others were stopped, too. The reasons are above; the whole log "
                 ++ "is in \(path). Fix the problems and type '\(run: .up)' again")
     }

@@ -10,7 +10,7 @@ struct ServerOptions: ParsableArguments {
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
 
-    @Argument(help: "The ids of the servers.")
+    @Argument(help: "The ids of the servers.", completion: .serverIDs)
     var ids: [Int]
 
     /// Returns the ensemble; throws if it lacks one of the servers.
@@ -98,5 +98,19 @@ extension ManagedEnsemble {
                     ++ "\(known.map(String.init).joined(separator: ", "));  '\(run: .status)' shows them"
             )
         }
+    }
+}
+
+extension CompletionKind {
+    /// The ids of the servers of the ensemble that the typed words name.
+    static let serverIDs = CompletionKind.custom { words, _, _ in
+        let naming = zip(words, words.dropFirst()).filter {
+            ["-e", "--ensemble", "--dir"].contains($0.0)
+        }
+        guard let options = try? EnsembleOptions.parse(naming.flatMap { [$0, $1] }) else {
+            return []
+        }
+        return (try? options.place.home.find(options.name).load())?.servers.map { String($0.id) }
+            ?? []
     }
 }

@@ -27,7 +27,7 @@ struct SuperviseCommand: AsyncParsableCommand {
         discussion: """
             The supervisor restarts servers that die. As far as the spec asks for it, it renews \
             certificates, runs the backup, replaces lost servers and moves the leader. The servers do \
-            not depend on it: Ctrl-C ends only the supervisor.
+            not depend on it: Ctrl-C stops only the supervisor.
             """)
 
     @Flag var action: Action?
@@ -89,7 +89,7 @@ struct SuperviseCommand: AsyncParsableCommand {
             case .standby where isBackground: if found.folder.supervisor != nil { return }
             case _ where result == last: break
             case .standby:
-                say("another supervisor is active. This one takes over when that one ends")
+                say("another supervisor is active. This one takes over when that one stops")
             case .waiting(let reason): say(reason)
             case .allStopped: say("all servers of \(found.folder.name) were stopped, and stay so")
             case .active: say("supervising \(found.folder.name)")

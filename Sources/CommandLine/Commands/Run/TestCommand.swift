@@ -2,6 +2,8 @@ import ArgumentParser
 import Ensembles
 import Faults
 import Messages
+import Runtimes
+import Specs
 
 /// The subcommand `aviary test [SPEC] [-n 3] [--chaos SEED] -- COMMAND`.
 struct TestCommand: ParsableCommand {
@@ -16,7 +18,7 @@ struct TestCommand: ParsableCommand {
 
             With --chaos, servers are killed, paused and parted from each other while the command \
             runs, and standard error has a line for each fault. The same seed gives the same faults in \
-            the same order. A majority always works. To end the faults before its last checks, the \
+            the same order. A majority always works. To stop the faults before its last checks, the \
             command deletes the file $AVIARY_FAULTS.
             """)
 
@@ -30,8 +32,12 @@ struct TestCommand: ParsableCommand {
         help: "The number of servers.")
     var count: Int?
 
-    @Argument(parsing: .postTerminator, help: "The command and its arguments, after --.")
-    var command: [String] = []
+    @Flag(
+        name: .long,
+        help:
+            "Require TLS. The folder $ZOOKEEPER_TLS has the files of a client, as from 'aviary tls client'."
+    )
+    var secure = false
 
     @Option(
         name: .long, parsing: .unconditional,
@@ -52,6 +58,9 @@ struct TestCommand: ParsableCommand {
     /// The folder that this process removes as soon as its input ends.
     @Option(name: .customLong("clean-up"), help: .hidden)
     var folder: String?
+
+    @Argument(parsing: .postTerminator, help: "The command and its arguments, after --.")
+    var command: [String] = []
 
     func validate() throws {
         if folder != nil { return }
@@ -76,7 +85,13 @@ struct TestCommand: ParsableCommand {
         if let folder { return TemporaryEnsemble.cleanUp(folder, .own) }
         try Program.run {
             TestRun.prepare()
-            let desired = try spec.map { try SpecFile.read($0) }
+            var desired = try spec.map { try SpecFile.read($0) }
+            if secure {
+                desired = desired ?? .local(name: "test", count: count ?? 3)
+                if desired?.tlsStage == .off { desired?.tls = TLSSpec(.auto) }
+                desired?.tls?.stage = .required
+            }
+            try desired?.checkApplications()
             let test = try TestRun(desired, count: count ?? 3, chaos: chaos, .own)
             defer { test.remove() }
             let ensemble = try start(test)
@@ -88,6 +103,16 @@ struct TestCommand: ParsableCommand {
     /// Signals interrupt only the start; later they are for the command.
     private func start(_ test: TestRun) throws -> ManagedEnsemble {
         let interruption = Interruption()
-        return try test.start(timeout: timeout) { interruption.hasCome }
+        let ensemble = try test.start(timeout: timeout) { interruption.hasCome }
+        guard let applications = ensemble.spec.applications else { return ensemble }
+        let failure = OwnThread("access").wait {
+            [folder = ensemble.folder, timeout] () -> (any Error)? in
+            do { _ = try await folder.changeAccess(to: applications, seconds: timeout) } catch {
+                return error
+            }
+            return nil
+        }
+        if let failure { throw failure }
+        return ensemble
     }
 }

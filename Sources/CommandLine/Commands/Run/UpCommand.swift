@@ -44,7 +44,7 @@ struct UpCommand: AsyncParsableCommand {
             valueName: "address"))
     var listen: String?
 
-    @Flag(name: .long, help: "Leave the servers running in the background.")
+    @Flag(name: .shortAndLong, help: "Leave the servers running in the background.")
     var detach = false
 
     @Flag(
@@ -164,7 +164,7 @@ struct UpCommand: AsyncParsableCommand {
             let name = "--ensemble \(folder.name)"
             Program.note(
                 "Every machine that reaches this one can connect to \(folder.name), as "
-                    ++ "before. Close it: \(run: .down, name) && "
+                    ++ "before. To allow only this one: \(run: .down, name) && "
                     ++ "\(run: .up, name, "--listen", "127.0.0.1")")
         } else if chosen.resumption == nil, chosen.spec.runtime == .process,
             chosen.spec.tlsStage != .required,

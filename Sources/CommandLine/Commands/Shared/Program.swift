@@ -90,7 +90,7 @@ enum Program {
     /// Prints progress and other text that is not the result, on standard error.
     static func note(_ line: String) {
         ReadingLine.hide()
-        noteWithoutNewline(line + "\n")
+        noteWithoutNewline(wrapped(line, for: Descriptor.standardError) + "\n")
     }
 
     static func note(_ message: Message) { note(text(message)) }
@@ -115,5 +115,11 @@ enum Program {
             say(complaint.message)
             throw ExitCode(ExitStatus(complaint.code).rawValue)
         }
+    }
+
+    /// Returns prose that a terminal breaks between words; pipes and files get it unchanged.
+    static func wrapped(_ text: String, for descriptor: CInt = Descriptor.standardOutput) -> String
+    {
+        Descriptor.size(ofTerminal: descriptor).map { SoftWrap.text(text, width: $0.width) } ?? text
     }
 }

@@ -87,13 +87,13 @@ struct TLSCommand: ParsableCommand {
             commandName: "replace-ca", abstract: "Replace the CA, without a restart.",
             discussion: """
                 First the servers trust a new CA beside the old one. Then you give each application new \
-                files with 'aviary tls client'. At last, --finish ends the old CA. After an \
+                files with 'aviary tls client'. At last, --finish revokes the old CA. After an \
                 interruption, the same command continues.
                 """)
 
         @Flag(
             name: .long,
-            help: "End the old CA: applications with old files cannot connect any more.")
+            help: "Revoke the old CA: applications with old files cannot connect any more.")
         var finish = false
 
         @Flag(
@@ -213,7 +213,7 @@ struct TLSCommand: ParsableCommand {
         guard record.phase != .single else { return }
         Program.note(
             "The CA is being replaced. Give each application new files: \(run: .tlsClient, "NAME"). "
-                ++ "Then end the old CA: \(run: .tlsReplaceCA, "--finish")")
+                ++ "Then revoke the old CA: \(run: .tlsReplaceCA, "--finish")")
     }
 
     /// Returns a line and a JSON object for each certificate of an application that is on record or in use.

@@ -8,9 +8,9 @@ struct ElectCommand: AsyncParsableCommand {
         commandName: "elect",
         abstract: "Keep one command running, on one of the hosts where you type this.",
         discussion: """
-            If the command ends, or its host is lost, another host starts its own. If there is no \
+            If the command exits, or its host is lost, another host starts its own. If there is no \
             other, the same one starts it again, after a pause that grows to 30 seconds. Ctrl-C and \
-            SIGTERM end the command and then this program, with exit code 0. The command finds its \
+            SIGTERM stop the command and then this program, with exit code 0. The command finds its \
             fencing token in AVIARY_FENCING_TOKEN.
             """)
 

@@ -10,7 +10,7 @@ struct LockCommand: AsyncParsableCommand {
         discussion: """
             The exit code is that of the command. If others have the lock for longer than --wait, it \
             is 75, and the command was not started. If this host loses the lock, for example with its \
-            network, the command ends before another host can get the lock, and the exit code is 69. \
+            network, the command stops before another host can get the lock, and the exit code is 69. \
             The command finds its fencing token in AVIARY_FENCING_TOKEN.
             """)
 

@@ -12,7 +12,7 @@ struct WatchCommand: AsyncParsableCommand {
             The command finds the znode in AVIARY_PATH, what has happened (created, changed or \
             deleted) in AVIARY_EVENT, and the servers in ZOOKEEPER_CONNECT. Commands run one after the \
             other. If a znode changes several times while one runs, the next one gets the newest data. \
-            A deletion runs the command too, with empty input. Ctrl-C ends the watch.
+            A deletion runs the command too, with empty input. Ctrl-C stops the watch.
             """)
 
     @Argument(help: "The znode, such as /app/config. It need not exist yet.")
@@ -27,7 +27,7 @@ struct WatchCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Also run the command at the start, for each znode that exists.")
     var now = false
 
-    @Flag(name: .long, help: "End after the first run, with the exit code of the command.")
+    @Flag(name: .long, help: "Exit after the first run, with the exit code of the command.")
     var once = false
 
     @OptionGroup var client: ClientOptions

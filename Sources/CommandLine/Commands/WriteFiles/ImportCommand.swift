@@ -9,7 +9,8 @@ import SystemCalls
 struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",
-        abstract: "Make a spec from a running ensemble, or from existing zoo.cfg files.",
+        abstract:
+            "Make a spec from a running ensemble, or from zoo.cfg files; 'tree import' loads znodes.",
         discussion: """
             For a running ensemble, name the client port of at least one server. For files, name \
             the zoo.cfg of every server, directories that contain one zoo.cfg each, or the one \

@@ -16,15 +16,23 @@ struct ManualCommand: ParsableCommand {
             .B aviary
             .I SUBCOMMAND
             [options]
-            .SH SUBCOMMANDS
+            .SH DESCRIPTION
+            .B aviary up
+            starts three servers on this machine.
+            .B aviary help
+            .I SUBCOMMAND
+            explains the options of a subcommand.
 
             """
-        for subcommand in root.subcommands where subcommand.configuration.shouldDisplay {
-            page += ".SS \(subcommand.configuration.commandName ?? "")\n.nf\n"
-            page +=
-                ManualCommand.roff(
-                    AviaryCommand.helpMessage(for: subcommand, includeHidden: false, columns: 72))
-                + "\n.fi\n"
+        for group in root.groupedSubcommands {
+            page += ".SH \(group.name.uppercased())\n"
+            for each in group.subcommands.map({ $0.configuration }) {
+                page += ".SS \(each.commandName ?? "")\n\(ManualCommand.roff(each.abstract))\n"
+                for inner in each.subcommands.map({ $0.configuration }) {
+                    page +=
+                        ".TP\n.B \(inner.commandName ?? "")\n\(ManualCommand.roff(inner.abstract))\n"
+                }
+            }
         }
         Program.show(page + ManualCommand.end)
     }
@@ -41,6 +49,8 @@ struct ManualCommand: ParsableCommand {
         .TP
         .B NO_COLOR
         If it is set and not empty, the output has no colours.
+        .SH SEE ALSO
+        The manual, in share/doc/aviary of the package or tarball.
         """
 
     /// Escapes text so that the formatter takes no character for a command.

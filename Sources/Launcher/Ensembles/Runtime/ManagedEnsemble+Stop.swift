@@ -67,7 +67,7 @@ extension ManagedEnsemble {
             throw LauncherError(
                 left.map { "server \($0.id) of \(folder.name) still runs (process \($0.pid))" }
                     .joined(separator: ", ")
-                    + ": it was told to end, and killed ten seconds later. It probably waits for a "
+                    + ": it was told to stop, and killed ten seconds later. It probably waits for a "
                     + "disk. To see what it waits for, type on its host: 'ps -o "
                     + "pid,stat,wchan,args -p PID'. Then type the same again")
         }

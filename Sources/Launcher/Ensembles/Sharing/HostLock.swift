@@ -55,7 +55,7 @@ package final class HostLock: Sendable {
                         ? "a \(error.subcommand)" : "'aviary \(error.subcommand)'"
                     throw LauncherError(
                         "\(error.name) is busy with \(work) of \(folder.name). Wait until that is "
-                            + "done. If that machine is lost, its lock ends after "
+                            + "done. If that machine is lost, its lock expires after "
                             + "\(Int(LockLease.seconds)) s")
                 }
                 MonotonicClock.sleep(milliseconds: .random(in: 20...100))

@@ -125,7 +125,7 @@ package struct CertificateKeeper {
                 try folder.save(record)
                 tell(
                     record.phase == .single
-                        ? "All servers show certificates of the new CA, so the old CA ends"
+                        ? "All servers show certificates of the new CA, so the old CA is revoked"
                         : "All servers trust the new CA, so it issues their certificates")
             }
             return (decision, holders)

@@ -143,7 +143,7 @@ package struct MergedLog {
     /// Returns the last line since the server's last start that says what went wrong.
     ///
     /// A paused server writes nothing; for it, the result says that it is paused.
-    package static func reason(of server: ServerFolder) -> Message {
+    package static func reason(of server: ServerFolder, onlyLastError: Bool = false) -> Message {
         let id = server.server.id
         guard !server.isPaused else {
             return "it is paused, and '\(run: .resume, id)' lets it continue"
@@ -154,6 +154,11 @@ package struct MergedLog {
         let from = max(server.logMark(size: size), size - 8192)
         guard let bytes = try? file.read(at: from, count: 8192) else { return "it has no log" }
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+        if onlyLastError {
+            // A killed server writes nothing, and an older complaint is no reason.
+            let last = lines.reversed().prefix { !$0.contains("INFO") && !$0.contains("WARN") }
+            guard !last.isEmpty else { return "its log names no reason" }
+        }
         let telling =
             lines.last {
                 $0.contains("ERROR") || $0.contains("error") || $0.contains("Fatal")

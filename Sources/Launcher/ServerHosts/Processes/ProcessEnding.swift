@@ -41,8 +41,8 @@ extension ServerFolder {
         switch ending {
         case .killed(let signal)?: "was killed \(ProcessEnding.killed(signal: signal).text)"
         case .exited(let status)?:
-            "has ended with exit status \(status): \(MergedLog.reason(of: self))"
-        case nil: "has ended: \(MergedLog.reason(of: self))"
+            "has exited with status \(status): \(MergedLog.reason(of: self))"
+        case nil: "has stopped: \(MergedLog.reason(of: self, onlyLastError: true))"
         }
     }
 

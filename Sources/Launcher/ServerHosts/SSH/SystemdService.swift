@@ -54,7 +54,7 @@ package struct SystemdService {
         let user = Command.run(["id", "-un"]).output.split(separator: "\n").first ?? ""
         guard answer.code == 0, endsProcesses(of: String(user), answer.output) else { return }
         throw LauncherError(
-            "this host ends a user's processes when the user logs out (KillUserProcesses=yes), the server "
+            "this host kills a user's processes when the user logs out (KillUserProcesses=yes), the server "
                 + "too. Log in as root ('ssh: {user: root}' in the spec), or add the user to "
                 + "KillExcludeUsers in /etc/systemd/logind.conf there")
     }

@@ -12,7 +12,7 @@ struct TunnelGate {
 
     /// The answer to a request without the password.
     static let refusal: [UInt8] = {
-        let reason = "This tunnel serves only the operator of the ensemble."
+        let reason = "This tunnel serves only the administrator of the ensemble."
         let body = JSONValue.fields(["error": .string(reason)]).text
         let lines = [
             "HTTP/1.1 401 Unauthorized", "Content-Type: application/json", "Connection: close",

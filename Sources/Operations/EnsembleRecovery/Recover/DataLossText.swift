@@ -36,11 +36,11 @@ package struct DataLossText: Equatable {
             lines.append(
                 "No acknowledged write is missing. "
                     + (report.endsSessions
-                        ? "All sessions end, and their ephemeral znodes with them."
+                        ? "All sessions expire, and their ephemeral znodes with them."
                         : "Sessions and ephemeral znodes stay."))
         } else {
             lines.append(
-                "Acknowledged writes after that may be missing. So all sessions end, and their "
+                "Acknowledged writes after that may be missing. So all sessions expire, and their "
                     + "ephemeral znodes with them.")
         }
         if let end = report.partlyThrough {

@@ -55,7 +55,7 @@ extension LeasedCommand {
             context.note("aviary: this host no longer leads \(name): \(loss.message)")
         } else if let code = ending.code {
             context.note(
-                "aviary: the command ended with exit code \(code); the next host starts it")
+                "aviary: the command exited with code \(code); the next host starts it")
         }
     }
 }

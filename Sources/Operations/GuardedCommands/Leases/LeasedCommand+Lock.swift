@@ -39,7 +39,8 @@ extension LeasedCommand {
         }
         if let loss = ending.loss {
             throw LauncherError(
-                .unreachable, "the lock \(name) was lost, so the command was ended: \(loss.message)"
+                .unreachable,
+                "the lock \(name) was lost, so the command was stopped: \(loss.message)"
             )
         }
         guard let code = ending.code else { throw LauncherError.notStarted }

@@ -111,7 +111,7 @@ package final class GuardedGroup: Sendable {
         guard let group = state.withLock(\.group) else { return }
         if hasEndedAll(group) { return }
         if leftovers?.end(of: group, while: isHeld, note: context.note) == true { return }
-        context.note("aviary: processes of the command may still run: they cannot be ended")
+        context.note("aviary: processes of the command may still run: they cannot be stopped")
     }
 
     /// Waits for the end of the guard; returns whether it has left nothing.

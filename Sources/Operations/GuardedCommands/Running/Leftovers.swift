@@ -41,7 +41,7 @@ struct Leftovers {
             if attempts == Leftovers.attemptsMax, isHeld() {
                 let all = left.isEmpty ? "hidden" : left.map { "\($0)" }.joined(separator: ", ")
                 note(
-                    "aviary: the lock stays taken until these processes end, which cannot be killed: \(all)"
+                    "aviary: the lock stays taken until these processes exit, which cannot be killed: \(all)"
                 )
             }
             if attempts >= Leftovers.attemptsMax, !isHeld() { return false }

@@ -45,7 +45,7 @@ extension Pod {
         try await authorities(KubernetesAPI()).newest.subject
     }
 
-    static let markOfApplications = "/conf/applications"
+    static let markOfApplications = "/dev/shm/aviary-applications"
 
     /// Whether commands in this pod need the administrator's login to see the data.
     package var hasApplications: Bool { FileStatus(Pod.markOfApplications) != nil }

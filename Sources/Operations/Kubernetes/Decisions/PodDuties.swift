@@ -139,7 +139,7 @@ struct PodDuties {
         if !known.isQuorum(voters.filter { !isSurplus($0) }) {
             let count = known.members.last?.id.rawValue ?? 0
             return Message(
-                "No quorum: \(pod.names(of: voters.filter(isSurplus))) ended while they were members. "
+                "No quorum: \(pod.names(of: voters.filter(isSurplus))) stopped while they were members. "
                     + "Set the replicas to \(count) again, and lower them when all pods are ready")
         }
         guard let record = cluster.record, record.hasLostMajority(of: known) else {

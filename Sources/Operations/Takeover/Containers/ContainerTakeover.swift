@@ -264,7 +264,7 @@ struct ContainerTakeover {
             let hasEnded = shown["State"]?["Running"] == .bool(false)
             guard !hasEnded, shown["RestartCount"]?.integer ?? 0 == 0 else {
                 let code = shown["State"]?["ExitCode"]?.integer ?? 0
-                throw LauncherError("the new server has ended with exit code \(code)")
+                throw LauncherError("the new server has exited with code \(code)")
             }
         }
         throw LauncherError("the new server does not answer")

@@ -58,10 +58,10 @@ extension ReplaceableServer {
         let started = new.start(logging: log)
         if let started, isUp(started) { return note(started) }
         let reason =
-            "the new server ended at once. Its output is in \(new.output ?? log)"
+            "the new server exited at once. Its output is in \(new.output ?? log)"
         prepare()
         guard let old, let again = old.start(logging: log) else { throw LauncherError(reason) }
-        let end = isUp(again) ? "The old server was started again" : "The old server ended, too"
+        let end = isUp(again) ? "The old server was started again" : "The old server exited, too"
         note(again)
         throw LauncherError("\(reason). \(end)")
     }

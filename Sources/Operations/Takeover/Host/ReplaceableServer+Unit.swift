@@ -54,7 +54,7 @@ extension ReplaceableServer {
             if ReplaceableServer.answers(place) { break }
             guard takeover.hasFailed else { continue }
             let error = LauncherError(
-                "Aviary has ended at once in \(takeover.unit). The reason is in the journal: "
+                "Aviary has exited at once in \(takeover.unit). The reason is in the journal: "
                     + "journalctl --unit \(takeover.unit)")
             guard let former else { throw takingBack(takeover, after: error) }
             program.putBack()

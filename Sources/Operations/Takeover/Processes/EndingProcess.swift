@@ -30,7 +30,7 @@ struct EndingProcess {
         guard isRunning else { return }
         do { try Signal.terminate.send(to: pid) } catch {
             guard error == .noProcess else {
-                throw LauncherError("its process \(pid) cannot be ended: \(error)")
+                throw LauncherError("its process \(pid) cannot be stopped: \(error)")
             }
         }
         for count in 0..<1500 {
@@ -38,6 +38,6 @@ struct EndingProcess {
             if count == 1000 { try? Signal.kill.send(to: pid) }
             MonotonicClock.sleep(milliseconds: 10)
         }
-        throw LauncherError("its process \(pid) does not end")
+        throw LauncherError("its process \(pid) does not exit")
     }
 }

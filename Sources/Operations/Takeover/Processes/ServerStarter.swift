@@ -106,7 +106,7 @@ enum ServerStarter: Equatable {
 
     static func remedy(_ parents: [RunningProcess]) -> String {
         // Another program can have other work, too.
-        guard parents.allSatisfy(\.isShell) else { return "end that program first" }
+        guard parents.allSatisfy(\.isShell) else { return "stop that program first" }
         return "type on that host: kill \(parents.map { String($0.pid) }.joined(separator: " "))"
     }
 

@@ -22,7 +22,7 @@ struct ManualReplacer: ServerRestarter {
                 """
                 replace \(turn.subject).
                 \(words)
-                This command waits until \(product.name) answers. Ctrl-C ends it, and the same again \
+                This command waits until \(product.name) answers. Ctrl-C stops it, and the same again \
                 continues
                 """
             ) { turn.place.hasServer }

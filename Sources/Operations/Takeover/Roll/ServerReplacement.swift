@@ -78,7 +78,7 @@ struct ServerReplacement: Equatable {
     init(toApache new: ReplacedServer) {
         guard !new.isTakenOver else {
             notes = [
-                "An earlier takeover with --services has replaced it. End this command, and add "
+                "An earlier takeover with --services has replaced it. Stop this command, and add "
                     + "--services to it."
             ]
             return

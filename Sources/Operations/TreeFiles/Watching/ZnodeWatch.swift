@@ -45,7 +45,7 @@ package struct ZnodeWatch {
                 ]
             let code = try await relay.run(command, adding: variables, input: news.data, context)
             guard let code else { return false }
-            if code != 0, !isOnce { context.note("the command ended with exit code \(code)") }
+            if code != 0, !isOnce { context.note("the command exited with code \(code)") }
             // A program that is missing will not appear before the next change.
             let isHopeless = code == 126 || code == 127
             if isOnce || isHopeless { last = code }

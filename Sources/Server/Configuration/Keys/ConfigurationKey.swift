@@ -21,6 +21,8 @@ struct ConfigurationKey: Sendable {
 
     let name: String
     let origin: Origin
+    /// The accepted values, for the manual; nil if only the reader knows them.
+    let values: String?
     /// Whether its number may have Java's other formats, such as `0x10`.
     let isJavaNumber: Bool
     /// Stores the value, or reports a problem.
@@ -28,22 +30,25 @@ struct ConfigurationKey: Sendable {
 
     init(
         _ name: String, _ origin: Origin = .property, isJavaNumber: Bool = false,
+        values: String? = nil,
         read: @escaping Reader
     ) {
         self.name = name
-        self.origin = origin
+        (self.origin, self.values) = (origin, values)
         self.isJavaNumber = isJavaNumber
         self.read = read
     }
 
+    /// All keys, by topic.
+    static let topics: [(name: String, keys: [ConfigurationKey])] = [
+        ("Server", ofServer), ("Storage", ofStorage), ("Ensemble", ofEnsemble),
+        ("Clients", ofClients), ("Limits", ofLimits),
+        ("Authentication", ofAccess), ("TLS", ofTLS), ("Administration", ofAdministration),
+        ("Console", ofConsole), ("Kerberos", ofKerberos),
+    ]
+
     /// All keys, by name.
-    static let all: [String: ConfigurationKey] = {
-        let topics = [
-            ofServer, ofStorage, ofEnsemble, ofClients, ofLimits, ofAccess, ofTLS, ofAdministration,
-            ofConsole, ofKerberos,
-        ]
-        return Dictionary(uniqueKeysWithValues: topics.joined().map { ($0.name, $0) })
-    }()
+    static let all = Dictionary(uniqueKeysWithValues: topics.flatMap(\.keys).map { ($0.name, $0) })
 }
 
 // The usual kinds of values.
@@ -53,20 +58,24 @@ extension ConfigurationKey {
     static func text(
         _ name: String, _ field: Field<String>, _ origin: Origin = .property
     ) -> ConfigurationKey {
-        ConfigurationKey(name, origin) { $0.configuration[keyPath: field] = $1.value.trimmed }
+        ConfigurationKey(name, origin, values: "text") {
+            $0.configuration[keyPath: field] = $1.value.trimmed
+        }
     }
 
     static func text(
         _ name: String, _ field: Field<String?>, _ origin: Origin = .property
     ) -> ConfigurationKey {
-        ConfigurationKey(name, origin) { $0.configuration[keyPath: field] = $1.value.trimmed }
+        ConfigurationKey(name, origin, values: "text") {
+            $0.configuration[keyPath: field] = $1.value.trimmed
+        }
     }
 
     /// A flag that must be `true` or `false`.
     static func flag(
         _ name: String, _ field: Field<Bool>, _ origin: Origin = .property
     ) -> ConfigurationKey {
-        ConfigurationKey(name, origin) { parser, entry in
+        ConfigurationKey(name, origin, values: "true or false") { parser, entry in
             switch entry.value.trimmed.lowercased() {
             case "true": parser.configuration[keyPath: field] = true
             case "false": parser.configuration[keyPath: field] = false
@@ -81,7 +90,7 @@ extension ConfigurationKey {
     static func lenientFlag(
         _ name: String, _ field: Field<Bool>, _ origin: Origin = .property
     ) -> ConfigurationKey {
-        ConfigurationKey(name, origin) { parser, entry in
+        ConfigurationKey(name, origin, values: "true or false") { parser, entry in
             parser.configuration[keyPath: field] = parser.lenientFlag(entry.value.trimmed, entry)
         }
     }
@@ -92,7 +101,10 @@ extension ConfigurationKey {
         isJavaNumber: Bool = false,
         _ store: @escaping @Sendable (inout ServerConfiguration, Int64) -> Void
     ) -> ConfigurationKey {
-        ConfigurationKey(name, origin, isJavaNumber: isJavaNumber) { parser, entry in
+        ConfigurationKey(
+            name, origin, isJavaNumber: isJavaNumber,
+            values: "\(range.lowerBound) to \(range.upperBound)"
+        ) { parser, entry in
             guard let value = Int64(entry.value.trimmed), range.contains(value) else {
                 return parser.error(
                     "\(name)=\(entry.value.trimmed): a number from \(range.lowerBound) to "

@@ -1,4 +1,5 @@
 import AviaryRecords
+package import Formats
 
 /// The known keys of zoo.cfg, for warnings about all others.
 ///
@@ -99,5 +100,22 @@ package enum KnownKeys {
     /// Returns the most similar known key; nil if none is similar enough.
     package static func nearest(to key: String) -> String? {
         NearestWord.of(key, in: read.union(withoutCounterpart).union(alwaysOn))
+    }
+
+    /// All keys, for the manual and for editors.
+    package static var json: JSONValue {
+        let rows = ConfigurationKey.topics.flatMap { topic, keys in
+            keys.map {
+                JSONValue.fields([
+                    "name": .string($0.name), "topic": .string(topic),
+                    "values": JSONValue($0.values), "live": .bool(LiveKeys.contains($0.name)),
+                ])
+            }
+        }
+        return .fields([
+            "keys": .list(rows),
+            "withoutEffect": .list(withoutCounterpart.sorted().map(JSONValue.string)),
+            "alwaysOn": .list(alwaysOn.sorted().map(JSONValue.string)),
+        ])
     }
 }

@@ -17,7 +17,7 @@ extension Replica {
     package func liveness(_ now: Moment) -> ServerCondition {
         self.now = now
         guard role != .failed else {
-            return ServerCondition(isGood: false, reason: "not alive: it has failed and will end")
+            return ServerCondition(isGood: false, reason: "not alive: it has failed and will exit")
         }
         return ServerCondition(isGood: true, reason: "alive")
     }

@@ -109,7 +109,7 @@ package final class MembershipFiles {
             report(
                 .error,
                 "Cannot save the members of version \(Zxid(membership.version).hex), neither "
-                    + "to \(path) nor to \(inData): the server ends, because its next start "
+                    + "to \(path) nor to \(inData): the server exits, because its next start "
                     + "would not know them")
             throw error
         }

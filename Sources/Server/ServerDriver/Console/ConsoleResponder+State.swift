@@ -44,7 +44,7 @@ extension ConsoleResponder {
         let answers = try await answers(of: membership, besides: own.id)
         let trail: ZxidTrail
         do { trail = try await collector.trail(adding: reading, of: own.id).get() } catch {
-            throw ConsoleRefusal(503, "This server is ending.")
+            throw ConsoleRefusal(503, "This server is shutting down.")
         }
         let scheme = settings.parts.tls == nil ? "http" : "https"
         var look = EnsembleLook(
@@ -66,7 +66,7 @@ extension ConsoleResponder {
         }
         guard !others.isEmpty else { return [:] }
         do { return try await collector.look(at: others).get() } catch {
-            throw ConsoleRefusal(503, "This server is ending.")
+            throw ConsoleRefusal(503, "This server is shutting down.")
         }
     }
 
@@ -88,7 +88,7 @@ extension ConsoleResponder {
         others.answers = try await answers(of: membership, besides: own)
         let answers = others.ask(for: caller, settings.parts, on: loop, complete)
         do { return (others.members.map(\.id), try await answers.get()) } catch {
-            throw ConsoleRefusal(503, "This server is ending.")
+            throw ConsoleRefusal(503, "This server is shutting down.")
         }
     }
 

@@ -98,7 +98,7 @@ extension ConsoleResponder {
                 return (id, searches.value.next(id, text, held, in: replica))
             }
             guard let slice else {
-                throw ConsoleRefusal(410, "This search has ended. Begin it again.")
+                throw ConsoleRefusal(410, "This search has expired. Begin it again.")
             }
             id = next
             found += slice.found

@@ -155,7 +155,7 @@ final class ConsoleResponder: Sendable {
         _ body: @escaping @Sendable () -> Answer
     ) async throws(ConsoleRefusal) -> Answer {
         do { return try await turns.take(body).get() } catch {
-            throw ConsoleRefusal(503, "This server is ending.")
+            throw ConsoleRefusal(503, "This server is shutting down.")
         }
     }
 

@@ -29,7 +29,7 @@ class Ensemble(str):
         done = subprocess.run([str(PROGRAM), *words], env={**os.environ, "AVIARY_HOME": self.home}, stdin=subprocess.DEVNULL,
                               capture_output=True, encoding="utf-8", errors="replace")
         if done.returncode:
-            raise AviaryError(f"'aviary {' '.join(words)}' ended with exit code {done.returncode}:\n{done.stdout}{done.stderr}")
+            raise AviaryError(f"'aviary {' '.join(words)}' exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
         return done.stdout
 
     def kill(self, *ids: int) -> None:
