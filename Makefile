@@ -74,6 +74,9 @@ pictures: build ## the README's output of 'aviary up' and its picture of the con
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python Tests/pictures.py
 
+manual: $(if $(AVIARY_BIN),,build) ## the generated tables of Documentation/Reference; AVIARY_BIN=FILE builds nothing
+	Tests/reference.py
+
 test: libraries ## something of every part: style, unit tests, simulated ensembles, real servers with real clients
 	Tests/run.py first
 
@@ -141,4 +144,4 @@ bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='-
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libraries build quick pictures package release-tools release checksums draft up test test-rest test-all test-release platforms lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench
+.PHONY: help libraries build quick pictures manual package release-tools release checksums draft up test test-rest test-all test-release platforms lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench

@@ -6,7 +6,7 @@
     bench/run.py --markdown crowds               the figures of crowds, also as a table for the documentation
     bench/run.py --reference none --before FILE alone       two binaries of Aviary in turns
     bench/run.py --check                         fails if a ratio is worse than the committed one
-    bench/run.py --write                         writes the ratios, the README's figures and Documentation/SPEED.md
+    bench/run.py --write                         writes the ratios, the README's figures and Documentation/Reference/SPEED.md
 
 The servers take turns in each round, so other work of the machine affects all of them. A ratio is Aviary's value as a part of Apache
 ZooKeeper's: lower is better. The processor time of a request is what the server processes used, by the answers that the clients got.
@@ -34,7 +34,7 @@ from peers import JAVA_OPTIONS, Peers, places
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 RATIOS = ROOT / "bench/ratios.json"
-PAGE = ROOT / "Documentation/SPEED.md"
+PAGE = ROOT / "Documentation/Reference/SPEED.md"
 README = ROOT / "README.md"
 # The lines between these two are written by this program.
 BEGIN, END = "<!-- figures of bench/run.py -->\n", "<!-- end of the figures -->\n"
@@ -98,11 +98,11 @@ def write(found: list[Figure], reference: str) -> None:
     RATIOS.write_text(json.dumps(ratios, indent=1, sort_keys=True) + "\n")
     machine = f"{os.cpu_count()} processors, {platform.system()} {platform.machine()}"
     java = subprocess.run(["java", "--version"], capture_output=True, text=True, check=True).stdout.split()[1]
-    PAGE.write_text(f"""# Speed
+    PAGE.write_text(f"""# Speed: throughput, failover and memory
 
 `bench/run.py --write` has measured these figures and written this page, on {machine}. All servers ran on that
 machine, with one disk, and took turns under the same load. The values are medians. Compare the columns, not the numbers with those of
-another machine.
+another machine. Throughput is in the rows with "requests a second".
 
 {table(found, ["aviary", reference, "etcd", "floor"])}
 - **Apache ZooKeeper** runs on Java {java}, with the options that `zkServer.sh` gives it:
@@ -111,7 +111,7 @@ another machine.
   by {figures.BETTER - 1:.0%}. The figures of starts and failovers come from servers without load.
 - 16 connections make the **load**, except for one client and for sessions. Each keeps 16 requests or one under way.
 - The load generator shares the processors with the servers. Both kinds of server use more threads on more cores, which
-  was not measured. [CROWDS.md](CROWDS.md) has an estimate, and the figures for heavy clients.
+  was not measured. [MEASUREMENTS.md](MEASUREMENTS.md) has an estimate, and all other figures.
 - **floor** is a small program in C that does only what the machine must do for such a request: `bench/floor.c`.
 - **etcd** gets its writes through its HTTP gateway, one connection for each client.
 - The **memory** of a znode is measured with a million of them: the resident memory of Aviary, and the heap of Java after a collection.

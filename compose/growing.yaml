@@ -1,4 +1,4 @@
-# An ensemble that begins with one server, and can grow to five. Documentation/CONTAINER.md has the recipes.
+# An ensemble that begins with one server, and can grow to five. Documentation/Guides/CONTAINER.md has the recipes.
 # Clients connect to localhost:2181,localhost:2182,localhost:2183.
 # Only this machine can connect. To serve others, remove 127.0.0.1 from the ports.
 x-server: &server

@@ -18,7 +18,7 @@ private let pages: [String] = {
         "Sources/Client/AviaryRecipes/AviaryRecipes.docc",
     ]
     return folders.flatMap { folder in
-        let found = try? FileManager.default.contentsOfDirectory(
+        let found = try? FileManager.default.subpathsOfDirectory(
             atPath: Project.top.appendingPathComponent(folder).path)
         return (found ?? []).filter { $0.hasSuffix(".md") }.sorted().map { "\(folder)/\($0)" }
     }

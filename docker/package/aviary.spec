@@ -29,4 +29,8 @@ gzip -9n %{buildroot}/usr/share/man/man1/aviary.1
 %dir /usr/share/doc/aviary
 /usr/share/doc/aviary/Package.resolved
 /usr/share/doc/aviary/sbom.spdx.json
+/usr/share/doc/aviary/*.md
+/usr/share/doc/aviary/Documentation
+/usr/share/doc/aviary/compose
+/usr/share/doc/aviary/conf
 %license /usr/share/doc/aviary/licences

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Makes what people install from a build: package.py AVIARY_BINARY DIRECTORY
 
-'make package' calls it. The tarball holds the program, its manual page, completions for three shells, and the list and licences of
+'make package' calls it. The tarball holds the program, the manual, completions for three shells, and the list and licences of
 all that is linked in. Unpack it anywhere, or over /usr/local. The Debian package has the same, and a service that takes the place of
 the one in Debian's package zookeeperd. A Mac makes only the tarball.
 """
@@ -38,6 +38,8 @@ DEBIAN_PATHS = {
     "share": "usr/share",
     "usr/share/zsh/site-functions": "usr/share/zsh/vendor-completions",
 }
+# Keys and certificates that a trial has left beside the samples stay out.
+MANUAL_SUFFIXES = {".md", ".png", ".svg", ".yaml", ".yml", ".json", ".cfg", ".sh"}
 DEBIAN_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
@@ -149,6 +151,17 @@ def licences(folder: pathlib.Path) -> None:
         shutil.copy(ROOT / "docker/package/notices/swift-foundation-uuid", folder)
 
 
+def copy_manual(folder: pathlib.Path) -> None:
+    """Keeps the paths of the repository, which links and messages name. The guides also use the samples."""
+    for name in ("Documentation", "conf", "compose"):
+        for file in (ROOT / name).rglob("*"):
+            if file.suffix in MANUAL_SUFFIXES:
+                (folder / file.parent.relative_to(ROOT)).mkdir(parents=True, exist_ok=True)
+                shutil.copy(file, folder / file.relative_to(ROOT))
+    for name in ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"):
+        shutil.copy(ROOT / name, folder)
+
+
 def lay_out(binary: pathlib.Path, root: pathlib.Path, parts: str) -> None:
     """Puts together the folders bin and share, as below /usr/local; `parts` is the list of what is linked in."""
     program = root / "bin/aviary"
@@ -164,8 +177,9 @@ def lay_out(binary: pathlib.Path, root: pathlib.Path, parts: str) -> None:
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(text)
     licences(root / "share/doc/aviary/licences")
+    copy_manual(root / "share/doc/aviary")
     for each in [root, *root.rglob("*")]:
-        each.chmod(0o755 if each.is_dir() or each == program else 0o644)
+        each.chmod(0o755 if each.is_dir() or each == program or each.suffix == ".sh" else 0o644)
 
 
 def exact_version(version: str, commit: str, epoch: int) -> str:

@@ -1,5 +1,5 @@
 # The values have the names of Bitnami's ZooKeeper chart, so a release of that chart can be upgraded in place.
-# Documentation/KUBERNETES.md is the manual.
+# Documentation/Guides/KUBERNETES.md is the guide. 'make manual' copies these comments into the reference.
 
 # The number of servers. Change it at any time; the members follow. Three survive one failure, five survive two.
 # The default is that of Bitnami's chart, so that an upgrade keeps the size of a release.
@@ -62,7 +62,7 @@ containerPorts:
 # --- Storage. Kubernetes refuses later changes of these values.
 
 persistence:
-  # Without it, the data of a server ends with its pod.
+  # Without it, the data of a server is deleted with its pod.
   enabled: true
   storageClass: ""
   size: 8Gi

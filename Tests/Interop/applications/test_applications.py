@@ -62,7 +62,7 @@ def scenario(aviary, tmp_path, record_property):  # noqa: F811
         assert not application.faults
         assert not any(dataclasses.astuple(record["moves"])), "the application has noticed a move of the leader"
         assert record["roll"].disconnects, "a roll ends every connection, so the test misreads the application's log"
-        assert f"| {name} |" in (places.ROOT / "Documentation" / "COMPATIBILITY.md").read_text(), f"the manual lacks {name}"
+        assert f"| {name} |" in (places.ROOT / "Documentation/Reference/COMPATIBILITY.md").read_text(), f"the manual lacks {name}"
         return record
 
     def run(kind):

@@ -75,7 +75,7 @@ def test_a_lock_of_kazoo_works_after_its_folder_was_empty(reaping: Server, aviar
 
 
 def test_the_manual_has_the_lock_of_these_tests() -> None:
-    assert "    assured_path = property(lambda _self: False, lambda _self, _value: None)\n" in (places.ROOT / "Documentation/SWIFT.md").read_text()
+    assert "    assured_path = property(lambda _self: False, lambda _self, _value: None)\n" in (places.ROOT / "Documentation/Reference/SWIFT.md").read_text()
 
 
 def test_kazoo_shares_barriers_queues_and_parties(reaping: Server, aviary: Callable, kazoo: Callable, build: pathlib.Path) -> None:
@@ -111,7 +111,7 @@ def test_a_script_without_an_interpreter_line_runs(server: Server, aviary: Calla
 
 
 def test_the_watch_of_the_manual_keeps_its_file_after_a_deletion(server: Server, aviary: Callable, kazoo: Callable, tmp_path: pathlib.Path) -> None:
-    [example] = re.findall(r"^aviary (watch /app/nginx.conf .*?')$", (places.ROOT / "Documentation/SCRIPTS.md").read_text(), re.M | re.S)
+    [example] = re.findall(r"^aviary (watch /app/nginx.conf .*?')$", (places.ROOT / "Documentation/Guides/SCRIPTS.md").read_text(), re.M | re.S)
     example = example.replace("/etc/nginx", str(tmp_path)).replace("nginx -s reload", "echo reloaded")
     client = kazoo(server.address)
     command = f"exec {places.aviary_binary()} " + example.replace(" -- ", f" -server {server.address} --once -- ", 1)

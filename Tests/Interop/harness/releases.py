@@ -75,6 +75,7 @@ def stand_in(folder):
         (folder / name).write_text(name)
     (folder / "bin/aviary").write_text(f'#!/bin/sh\nexec "{places.aviary_binary()}" "$@"\n')
     (folder / "bin/aviary").chmod(0o755)
+    packer("package").copy_manual(folder / "share/doc/aviary")
     return folder
 
 

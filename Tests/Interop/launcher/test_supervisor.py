@@ -152,7 +152,7 @@ def test_a_spare_replaces_a_host_only_if_the_leader_has_lost_it(machines, launch
 
 def test_the_page_for_production(machines, launcher, kazoo, tmp_path) -> None:
     """These hosts have no systemd, so the next test has the command that installs the service."""
-    text = re.search(r"```yaml\n(.*?)```", (places.ROOT / "Documentation/PRODUCTION.md").read_text(), re.DOTALL)[1]
+    text = re.search(r"```yaml\n(.*?)```", (places.ROOT / "Documentation/Guides/PRODUCTION.md").read_text(), re.DOTALL)[1]
     text = re.sub(r"zk(\d)\.example\.com", lambda found: machines.address(int(found[1])), text).replace("/var/backups", str(tmp_path))
     path = write_spec(machines, tmp_path / "orders.yaml", ())
     path.write_text(re.sub("ssh: .*", re.search("ssh: .*", path.read_text())[0], text))

@@ -275,7 +275,7 @@ def bucket(aviary, tmp_path):
 
 def test_a_new_machine_restores_from_the_bucket_alone(aviary, bucket, supervise, tmp_path):
     """The spec and the commands are those of the manual."""
-    section = (places.ROOT / "Documentation/RECOVERY.md").read_text().split("### Object storage")[1]
+    section = (places.ROOT / "Documentation/Guides/RECOVERY.md").read_text().split("### Object storage")[1]
     key, commands = re.findall(r"```\w+\n(.*?)```", section, re.DOTALL)[:2]
     (tmp_path / "orders.yaml").write_text("servers: 3\n" + key.replace("5m", "2s"))
     supervisor = supervise(tmp_path / "orders.yaml")

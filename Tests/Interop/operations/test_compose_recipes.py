@@ -39,7 +39,7 @@ def shell(module_engine: Engine, tmp_path: pathlib.Path) -> Iterator[Shell]:
 
 
 def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, request: pytest.FixtureRequest) -> None:
-    manual = (places.ROOT / "Documentation/CONTAINER.md").read_text().split("## Grow, upgrade")[1]
+    manual = (places.ROOT / "Documentation/Guides/CONTAINER.md").read_text().split("## Grow, upgrade")[1]
     grow, shrink, upgrade, back_up, restore = re.findall(r"```text\n(.*?)```", manual, re.DOTALL)[:5]
     ports = [places.free_port() for _ in range(5)]
     text = (places.ROOT / "compose/growing.yaml").read_text()

@@ -152,7 +152,7 @@ def test_last_helm_release_leaves_the_default_account(old_image: None, cluster: 
         words = command.replace("NAMESPACE", cluster.namespace).replace("helm/aviary", str(clusters.CHART)).replace("NEW", "new").split()
         cluster.run(*words, "-n", cluster.namespace)
 
-    manual = (places.ROOT / "Documentation" / "UPGRADING.md").read_text().split("### Pods with the account `default`")[1]
+    manual = (places.ROOT / "Documentation/Reference/VERSIONS.md").read_text().split("### Pods with the account `default`")[1]
     bind, upgrade, wait, unbind = re.findall(r"```text\n(.*?)```", manual, re.DOTALL)[0].splitlines()
     values = {"replicaCount": 1, "serviceAccount": {"create": False}}
     cluster.helm(values | {"image": {"tag": "old"}}, previous.CHART)

@@ -92,7 +92,7 @@ def test_units_keep_their_options_and_the_units_that_need_them(machine: booted.M
 
 
 def test_the_steps_of_the_manual_keep_the_units_that_need_the_server(machine: booted.Machine) -> None:
-    manual = (places.ROOT / "Documentation/FROM-ZOOKEEPER.md").read_text().split("## By hand, on hosts")[1]
+    manual = (places.ROOT / "Documentation/Reference/TAKEOVER.md").read_text().split("## By hand, on hosts")[1]
     stop, drop_in, start, _, back = (textwrap.dedent(each).rstrip(" ") for each in re.findall(r"```text\n(.*?)```", manual, re.DOTALL)[:5])
     put(machine, "/etc/zookeeper/zoo.cfg", "dataDir=/srv/data\nclientPort=2181\nadmin.enableServer=false\n")
     unit = services.UNIT.format(number=1, main=MAIN).replace("/srv/1", "/etc/zookeeper").replace("daemon", "zookeeper")

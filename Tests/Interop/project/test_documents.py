@@ -9,6 +9,7 @@ The first line of a fenced block decides how the test uses the block:
 
 Each page starts with an empty home directory. Its commands run in a folder with `conf` and `compose` of the repository.
 """
+import fnmatch
 import json
 import os
 import re
@@ -19,11 +20,16 @@ import sys
 
 import pytest
 
-from harness import places, workflow
+from harness import places, releases, workflow
+
+sys.path.insert(0, str(places.ROOT / "Tests"))
+import reference  # noqa: E402
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(120)]
 
-PAGES = [places.ROOT / "README.md", *sorted((places.ROOT / "Documentation").glob("*.md"))]
+MANUAL = places.ROOT / "Documentation"
+PROSE = sorted([*MANUAL.glob("Concepts/*.md"), *MANUAL.glob("Guides/*.md")])
+PAGES = [places.ROOT / "README.md", *PROSE, *sorted(MANUAL.glob("Reference/*.md"))]
 START = """set -eE -o pipefail; trap 'echo "line $LINENO: exit status $?" >&2' ERR; """
 END = "END_OF_FILE_IN_PAGE"
 DETAILS = places.ROOT / "Documentation/Internals/BACKUPS.md"
@@ -31,6 +37,10 @@ DETAILS = places.ROOT / "Documentation/Internals/BACKUPS.md"
 BEFORE = {"EMERGENCY": 'echo "{servers: 3, backup: $HOME/backup}" >orders.yaml; aviary up --detach; aviary cli create /orders 42; '
                        "aviary backup ~/backup --once; aviary down --purge; "}
 AFTER = {"EMERGENCY": 'test "$(aviary cli get /orders)" = 42'}
+
+
+def name_of(page):
+    return "-".join(page.relative_to(places.ROOT).with_suffix("").parts[-2:])
 
 
 def script_of(page):
@@ -84,7 +94,7 @@ def reader(tmp_path):
         aviary("down", "--purge", "--ensemble", each["ensemble"])
 
 
-@pytest.mark.parametrize("page", [page for page in [*PAGES, DETAILS] if "\n```sh\n" in page.read_text()], ids=lambda page: page.stem)
+@pytest.mark.parametrize("page", [page for page in [*PAGES, DETAILS] if "\n```sh\n" in page.read_text()], ids=name_of)
 def test_commands_do_what_the_page_says(page, reader, tmp_path):
     with socket.socket() as probe:
         if probe.connect_ex(("127.0.0.1", 2181)) == 0:
@@ -144,7 +154,7 @@ class GreetingTest {
 def test_the_junit_example_gives_servers_to_a_test(reader):
     """The documents name Java 8 as the oldest version."""
     folder, environment = reader
-    page = (places.ROOT / "Documentation/CONNECT.md").read_text()
+    page = (places.ROOT / "Documentation/Reference/CONNECT.md").read_text()
     (folder / "ZooKeeperServers.java").write_text(re.search(r"```java ZooKeeperServers.java\n(.*?)```", page, re.DOTALL)[1])
     (folder / "GreetingTest.java").write_text(JUNIT_TEST)
     for command in (["javac", "--release", "8", "-cp", "/usr/share/java/*", "ZooKeeperServers.java", "GreetingTest.java"],
@@ -162,7 +172,7 @@ test:
 
 def run_github_example(tarball, tmp_path):
     """Runs the workflow of the manual for an application, with this tarball in place of that at the manual's address."""
-    page = (places.ROOT / "Documentation/CONNECT.md").read_text()
+    page = (places.ROOT / "Documentation/Reference/CONNECT.md").read_text()
     [text] = re.findall(r"```yaml\n(on: .*?)```", page, re.DOTALL)
     [(name, job)] = workflow.jobs_of(text).items()
     assert name == "test" and "https://files.example/aviary.tar.gz" in job["steps"][1]["run"]
@@ -185,10 +195,7 @@ def test_the_github_example_gives_servers_to_the_tests_of_an_application(tmp_pat
     run_github_example(tarball, tmp_path)
 
 
-@pytest.mark.parametrize("page", [*PAGES, *sorted((places.ROOT / "Documentation").glob("*/*.md")), places.ROOT / "CONTRIBUTING.md",
-                                  places.ROOT / "CHANGELOG.md",
-                                  pytest.param(places.ROOT / "SECURITY.md", id="security-policy")], ids=lambda page: page.stem)
-def test_links_have_existing_targets(page):
+def lost_links(page):
     links = re.findall(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)", page.read_text())
     lost = []
     for path, heading in links:
@@ -197,4 +204,66 @@ def test_links_have_existing_targets(page):
         anchors = {re.sub(r"[^\w\- ]", "", each.lower()).replace(" ", "-") for each in headings}
         if not target.exists() or heading and heading not in anchors:
             lost.append(f"{path}#{heading}" if heading else path)
-    assert not lost, f"{page.name} links to {', '.join(lost)}"
+    return lost
+
+
+@pytest.mark.parametrize("page", sorted([*places.ROOT.glob("*.md"), *MANUAL.rglob("*.md")]), ids=name_of)
+def test_links_have_existing_targets(page):
+    assert not lost_links(page)
+
+
+def test_links_work_in_the_packaged_manual(tmp_path):
+    releases.packer("package").copy_manual(tmp_path)
+    assert not {name_of(page): lost for page in PAGES if (lost := lost_links(tmp_path / page.relative_to(places.ROOT)))}
+
+
+def test_the_index_names_every_page():
+    index = (MANUAL / "README.md").read_text()
+    assert not [page for page in PAGES[1:] if f"({page.relative_to(MANUAL)})" not in index]
+
+
+def test_concepts_and_guides_stay_short():
+    assert sum(len(page.read_text().split()) for page in PROSE) <= 15_000
+
+
+@pytest.mark.parametrize("page, words", [
+    ("EMERGENCY", "A tree that differs"), ("CONTAINER", "variables"), ("FROM-ZOOKEEPER", "by hand"), ("KUBERNETES", "values"),
+    ("OPERATING", "alert"), ("OPERATING", "Installing"), ("Internals/PACKAGES", "container"),
+])
+def test_pages_that_releases_name_can_be_found(page, words):
+    assert words in (MANUAL / f"{page}.md").read_text()
+
+
+@pytest.mark.parametrize("term, page, answer", [
+    ("mutual TLS", "Guides/SECURITY", "tls: auto"),
+    ("split brain", "Concepts/GUARANTEES", "only the side with a majority"),
+    ("point-in-time", "Guides/RECOVERY", "aviary restore --to"),
+    ("migration", "Guides/FROM-ZOOKEEPER", "one server after the other"),
+    ("firewall", "Guides/PRODUCTION", "3888"),
+    ("troubleshooting", "Guides/EMERGENCY", "aviary doctor"),
+    ("consistency", "Concepts/GUARANTEES", "stale"),
+    ("linearizable", "Concepts/GUARANTEES", "`sync`"),
+    ("throughput", "Reference/SPEED", "requests a second |"),
+])
+def test_a_search_finds_a_section_with_the_answer(term, page, answer):
+    sections = re.split(r"\n(?=##+ )", (MANUAL / f"{page}.md").read_text())
+    assert any(term.lower() in each.lower() and answer in each for each in sections)
+
+
+@pytest.mark.parametrize("name", reference.PARTS)
+def test_the_generated_reference_is_current(name):
+    assert (reference.FOLDER / name).read_text().splitlines() == reference.current(name).splitlines(), "type 'make manual'"
+
+
+def test_metrics_that_need_a_condition_are_described():
+    """Three new servers do not show them, so their names come from the sources. An interpolation counts as `*`."""
+    sources = "".join(file.read_text() for file in (places.ROOT / "Sources/Server").rglob("*.swift"))
+    names = {re.sub(r"\\\(.*?\)", "*", name) for name in re.findall(r'MetricSample\(\s*"([^"]+)"', sources)}
+    listed = re.findall(r"^\| `(\w+)`", (reference.FOLDER / "METRICS.md").read_text(), re.MULTILINE)
+    assert "root_open" in names
+    assert not [name for name in names if not reference.is_conditional(name) and not fnmatch.filter(listed, name)]
+
+
+def test_each_key_of_our_own_has_a_meaning():
+    by_hand, generated = (reference.FOLDER / "ZOO-CFG.md").read_text().split(reference.BEGIN)
+    assert not [key for key in re.findall(r"`aviary\.[\w.]+`", generated) if key not in by_hand]

@@ -52,7 +52,7 @@ def test_the_rpm_has_the_files_of_the_tarball_and_no_scripts(tmp_path):
     rpm = packer("pack_rpm").pack(folder, "1.2.3+git20260101000000.abcdef0", EPOCH, tmp_path)
     query = ("rpm", "--dbpath", tmp_path / "database", "--query", "--package", rpm)
     wanted = {f"/usr/{each.relative_to(folder)}" for each in folder.rglob("*") if each.is_file()}
-    folders = {"/usr/share/doc/aviary", "/usr/share/doc/aviary/licences"}
+    folders = {f"/usr/{each.relative_to(folder)}" for each in (folder / "share/doc").rglob("*") if each.is_dir()}
     assert {each.removesuffix(".gz") for each in output(*query, "--list").split()} == wanted | folders
     assert output(*query, "--scripts") == ""
 
@@ -71,6 +71,8 @@ def test_all_files_have_a_checksum_and_the_same_program(release, tmp_path):
     [digest] = {hashlib.sha256(each).hexdigest() for each in programs}
     listed = output("rpm", "--dbpath", tmp_path / "database", "-qp", "--queryformat", "[%{FILENAMES} %{FILEDIGESTS}\n]", rpm)
     assert f"/usr/bin/aviary {digest}" in listed.splitlines()
+    page = "share/doc/aviary/Documentation/Guides/EMERGENCY.md"
+    assert (tmp_path / page).is_file() and (tmp_path / "usr" / page).is_file() and f"/usr/{page} " in listed
     assert releases.has_full_relro(tmp_path / "bin/aviary")
     # The folder of the build must not decide about the bytes. The Makefile cannot hide one with a space.
     assert " " in str(places.ROOT) or programs[0].count(bytes(places.ROOT / ".build/checkouts")) == 0

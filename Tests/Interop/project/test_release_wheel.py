@@ -68,7 +68,7 @@ class Environment:
 
 
 def example():
-    return re.search(r"```python\n(from kazoo.*?\(zookeeper\).*?)```", (places.ROOT / "Documentation/CONNECT.md").read_text(), re.DOTALL)[1]
+    return re.search(r"```python\n(from kazoo.*?\(zookeeper\).*?)```", (places.ROOT / "Documentation/Guides/CONNECT.md").read_text(), re.DOTALL)[1]
 
 
 @pytest.fixture(scope="module")

@@ -30,7 +30,8 @@ func `every sample is a spec without problems`(name: String, count: Int) throws 
 }
 
 @Test func `every spec in the documentation is valid`() throws {
-    let page = samples.deletingLastPathComponent().appending(path: "Documentation/SPEC.md")
+    let page = samples.deletingLastPathComponent().appending(
+        path: "Documentation/Reference/SPEC.md")
     let blocks = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "```yaml\n")
         .dropFirst().compactMap { $0.components(separatedBy: "```").first }
     #expect(blocks.count == 4)

@@ -312,7 +312,7 @@ func `the same number for two servers is refused`(list: String, variables: [Stri
 @Test func `the documentation lists every variable`() throws {
     let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent()
-        .appendingPathComponent("../../Documentation/CONTAINER.md")
+        .appendingPathComponent("../../Documentation/Reference/CONTAINER.md")
     let text = try String(contentsOf: page, encoding: .utf8)
     for variable in ContainerVariable.all {
         #expect(text.contains("`\(variable.name)`"), "\(variable.name) is not documented")

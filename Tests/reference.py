@@ -1,0 +1,183 @@
+#!/usr/bin/env python3
+"""Writes the generated parts of Documentation/Reference from the program's own tables: 'make manual'.
+
+Each page has one such part, between two comments. test_documents.py fails if it is stale. AVIARY_BIN names another program than the release.
+"""
+from __future__ import annotations
+
+import fnmatch
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import urllib.request
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "Interop"))
+from harness import places  # noqa: E402
+
+FOLDER = places.ROOT / "Documentation/Reference"
+BEGIN, END = "<!-- make manual writes this -->\n", "<!-- end of the generated part -->\n"
+TYPES = {"string": "text", "integer": "number", "boolean": "`true`, `false`", "object": "map", "array": "list"}
+Node = dict[str, Any]
+
+
+def answer(*words: str) -> Node:
+    return json.loads(subprocess.check_output([places.aviary_binary(), *words]))
+
+
+def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    lines = ["| " + " | ".join(" ".join(cell.split()).replace("|", r"\|") for cell in row) + " |" for row in [titles, *rows]]
+    return "\n".join([lines[0], "|---" * len(titles) + "|", *lines[1:]])
+
+
+def codes(names: Iterable[object]) -> str:
+    return ", ".join(f"`{name if isinstance(name, str) else json.dumps(name)}`" for name in names)
+
+
+def prose(text: str) -> str:
+    """Escapes what Markdown would take for HTML, emphasis or a formula."""
+    return re.sub(r"([<*$])", r"\\\1", text)
+
+
+def subcommands(command: Node, name: str) -> Iterator[tuple[str, Node]]:
+    for each in command.get("subcommands", []):
+        if each["shouldDisplay"] and each["commandName"] != "help":
+            yield f"{name} {each['commandName']}", each
+            yield from subcommands(each, f"{name} {each['commandName']}")
+
+
+def argument_row(argument: Node) -> list[str]:
+    words = [", ".join(("--" if each["kind"] == "long" else "-") + each["name"] for each in argument.get("names", []))]
+    if argument["parsingStrategy"] == "postTerminator":
+        words.append("--")
+    meaning = prose(f"{argument.get('abstract', '')} {argument.get('discussion', '')}")
+    if argument["kind"] != "flag":
+        words.append(argument["valueName"].upper() + "…" * argument["isRepeating"])
+        meaning += f" Values: {codes(argument['allValues'])}." if argument.get("allValues") else ""
+        meaning += f" Default: `{argument['defaultValue']}`." if argument.get("defaultValue") else ""
+    return [f"`{' '.join(words).strip()}`", meaning + ("" if argument["isOptional"] else " Required.")]
+
+
+def commands() -> Iterator[str]:
+    found = dict(subcommands(answer("--experimental-dump-help")["command"], "aviary"))
+    yield table(["command", "purpose"], ([f"[`{name}`](#{name.replace(' ', '-')})", prose(each["abstract"])] for name, each in found.items()))
+    for name, command in found.items():
+        yield f"## {name}"
+        for paragraph in filter(None, [command["abstract"], *command.get("discussion", "").split("\n\n")]):
+            yield f"```text\n{paragraph}\n```" if "\n" in paragraph else prose(paragraph)
+        shown = [each for each in command["arguments"] if each["shouldDisplay"] and each["valueName"] not in ("help", "version")]
+        if shown:
+            yield table(["argument", "meaning"], map(argument_row, shown))
+
+
+def values_of(form: Node) -> str:
+    if "type" not in form:
+        return codes(form.get("enum") or [form["const"]])
+    if "minimum" in form:
+        return f"{form['minimum']} to {form['maximum']}" if "maximum" in form else f"{form['minimum']} or more"
+    return ", ".join(TYPES[each] for each in ([form["type"]] if isinstance(form["type"], str) else form["type"]))
+
+
+def schema_rows(node: Node, prefix: str = "") -> Iterator[list[str]]:
+    for name, key in node.get("properties", {}).items():
+        forms = key.get("oneOf", [key])
+        default = codes([key["default"]]) if "default" in key else "required" if name in node.get("required", []) else ""
+        yield [f"`{prefix}{name}`", ", ".join(map(values_of, forms)), default, prose(key["description"])]
+        for form in forms:
+            yield from schema_rows(form, f"{prefix}{name}.")
+            yield from schema_rows(form.get("additionalProperties") or {}, f"{prefix}{name}.NAME.")
+
+
+def spec() -> Iterator[str]:
+    schema, titles = json.loads((places.ROOT / "conf/ensemble.schema.json").read_text()), ["key", "values", "default", "meaning"]
+    yield table(titles, schema_rows(schema))
+    yield "Each entry of `servers` has these keys:"
+    yield table(titles, schema_rows(schema["$defs"]["server"]))
+
+
+def range_of(key: Node) -> str:
+    """Leaves out the limits of a 64-bit integer."""
+    return (key["values"] or "").replace(f" to {2**63 - 1}", " or more").replace(f"{-2**63} or more", "any number")
+
+
+def keys() -> Iterator[str]:
+    known = answer("schema", "--keys")
+    for topic in dict.fromkeys(key["topic"] for key in known["keys"]):
+        yield f"### {topic}"
+        yield table(["key", "values", "live"],
+                    sorted([f"`{key['name']}`", range_of(key), "yes" * key["live"]] for key in known["keys"] if key["topic"] == topic))
+    # The parser looks at these lists only for keys that it does not read. It reads these two as part of the family `ssl.`.
+    read = {key["name"] for key in known["keys"]} | {"ssl.allowReverseDnsLookup", "ssl.quorum.allowReverseDnsLookup"}
+    for title, field in {"Always on": "alwaysOn", "Accepted without effect": "withoutEffect"}.items():
+        yield f"### {title}"
+        yield "\n".join(f"- `{name}`" for name in known[field] if name not in read)
+
+
+def is_conditional(metric: str) -> bool:
+    """Whether the page describes this metric by hand, because load, time or settings decide whether a server has it."""
+    section = (FOLDER / "METRICS.md").read_text().split("\n## ")[1]
+    names = re.findall(r"`(.*?)`", " ".join(re.findall(r"^\|[^|]*|^Only .*", section, re.MULTILINE)))
+    return any(fnmatch.fnmatchcase(metric, name) for name in names)
+
+
+def scrape() -> list[dict[str, str]]:
+    """Starts three servers, and returns the type of each metric for each of them."""
+    ports = [places.free_port() for _ in range(3)]
+    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+        json.dump({"servers": [{"id": number, "ports": {"metrics": port}} for number, port in enumerate(ports, 1)]}, file)
+        file.flush()
+        # The servers run until the input of cat closes.
+        with subprocess.Popen([places.aviary_binary(), "test", file.name, "--", "sh", "-c", "echo; exec cat"],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as servers:
+            assert servers.stdout and servers.stdout.readline(), "the servers did not start"
+            texts = [urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30).read().decode() for port in ports]
+    return [dict(re.findall(r"^# TYPE (\S+) (\S+)", text, re.MULTILINE)) for text in texts]
+
+
+def metrics() -> Iterator[str]:
+    follower, _, leader = sorted(scrape(), key=lambda types: "leader_uptime" in types)
+    yield table(["name", "type", "only on"], ([f"`{name}`", kind, "the leader" * (name not in follower) + "followers" * (name not in leader)]
+                                              for name, kind in sorted((follower | leader).items()) if not is_conditional(name)))
+
+
+def value_rows(text: str) -> Iterator[list[str]]:
+    """A comment belongs to the key below it. A map gets a row only if it has a comment."""
+    path: list[str] = []
+    comment = ""
+    for line in text.splitlines():
+        if line.lstrip().startswith("#"):
+            comment += line.lstrip()[1:]
+            continue
+        if line:
+            found = re.fullmatch(r"( *)(\w+): ?(.*)", line)
+            assert found, f"values.yaml needs each value on the line of its key: {line}"
+            path[len(found[1]) // 2:] = [found[2]]
+            if found[3] or comment:
+                yield [f"`{'.'.join(path)}`", found[3] and f"`{found[3]}`", comment]
+        comment = ""
+
+
+def chart() -> Iterator[str]:
+    for section in ("General\n" + (places.ROOT / "helm/aviary/values.yaml").read_text()).split("\n# --- "):
+        heading, _, text = section.partition("\n")
+        yield "## " + heading.replace(". ", "\n\n", 1)
+        yield table(["value", "default", "meaning"], value_rows(text))
+
+
+PARTS: dict[str, Callable[[], Iterator[str]]] = {
+    "COMMANDS.md": commands, "SPEC.md": spec, "ZOO-CFG.md": keys, "METRICS.md": metrics, "CHART.md": chart}
+
+
+def current(name: str) -> str:
+    """Returns the text that the page must have."""
+    before, rest = (FOLDER / name).read_text().split(BEGIN)
+    return before + BEGIN + "\n" + "\n\n".join(PARTS[name]()) + "\n\n" + END + rest.split(END)[1]
+
+
+if __name__ == "__main__":
+    for page in PARTS:
+        (FOLDER / page).write_text(current(page))
