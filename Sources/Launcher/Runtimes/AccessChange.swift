@@ -62,10 +62,6 @@ package final class AccessChange {
     {
         let old = try await update { $0.revoked.formUnion(revoked) }.applications
         guard let wanted = choose(old) else { return }
-        for new in wanted.all where new.quota != nil && old[new.name] != new {
-            try await requireNoInnerQuota(
-                new, besides: old.all.filter { $0.quota != nil }.map(\.quotaFolder))
-        }
         // After the next step, nothing tells that these quotas were ours.
         for former in old.all
         where former.quota != nil
@@ -79,7 +75,7 @@ package final class AccessChange {
         try await closeAncestors(of: wanted.all)
         for application in wanted.all {
             try await create(application.path, acl: application.confined(ACL.open))
-            try await setQuota(of: application)
+
         }
         report.otherCount += try await rewrite(["/zookeeper"], by: AccessChange.readOnly)
         for application in wanted.all where pending.contains(application.name) {
@@ -94,6 +90,12 @@ package final class AccessChange {
                     $0.pending.removeAll { $0 == application.name }
                 }
             }
+        }
+        // A refused quota must not delay the protection, so quotas come last.
+        let former = old.all.filter { $0.quota != nil }.map(\.quotaFolder)
+        for application in wanted.all where application.quota != nil {
+            try await requireNoInnerQuota(application, besides: former)
+            try await setQuota(of: application)
         }
     }
 

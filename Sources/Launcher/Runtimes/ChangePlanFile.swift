@@ -1,5 +1,7 @@
+package import Configuration
 package import EnsemblePlan
 internal import Ensembles
+import Formats
 package import Specs
 
 /// The content of a plan file: the desired spec, and the version that the plan was made for.
@@ -15,7 +17,12 @@ package struct ChangePlanFile: Equatable, Sendable {
     package var madeFor: Int64
     /// The desired spec.
     package var wanted: EnsembleSpec
-    package init(ensemble: String, madeFor: Int64, wanted: EnsembleSpec) {
+    /// The applications that the ensemble had.
+    package var applications: Applications?
+    package init(
+        ensemble: String, madeFor: Int64, wanted: EnsembleSpec, applications: Applications? = nil
+    ) {
+        self.applications = applications
         self.ensemble = ensemble
         self.madeFor = madeFor
         self.wanted = wanted
@@ -40,7 +47,12 @@ package struct ChangePlanFile: Equatable, Sendable {
         guard let name, let version else { return nil }
         let wanted = EnsembleRecord.spec(text, name: name)
         guard !wanted.servers.isEmpty else { return nil }
-        self.init(ensemble: name, madeFor: version, wanted: wanted)
+        let had = text.split(separator: "\n").first { $0.hasPrefix("had ") }.flatMap {
+            JSONValue(parsing: String($0.dropFirst(4)))
+        }
+        self.init(
+            ensemble: name, madeFor: version, wanted: wanted,
+            applications: had.map { Applications($0) })
     }
 
     /// Returns the text of the file, with the steps of `plan` as comments.
@@ -48,6 +60,6 @@ package struct ChangePlanFile: Equatable, Sendable {
         let steps = plan.text(ensemble: ensemble).split(separator: "\n").map { "# \($0)\n" }
         return ChangePlanFile.firstLine + "\nensemble \(ensemble)\nmade-for "
             + "\(ChangePlan.hexadecimal(madeFor))\n" + steps.joined()
-            + EnsembleRecord.text(of: wanted)
+            + EnsembleRecord.text(of: wanted) + (applications.map { "had \($0.json.text)\n" } ?? "")
     }
 }

@@ -126,7 +126,9 @@ extension SpecReader {
 }
 
 extension SpecDifference {
-    static func between(applications old: Applications?, _ new: Applications?) -> [SpecDifference] {
+    package static func between(applications old: Applications?, _ new: Applications?)
+        -> [SpecDifference]
+    {
         guard let new, new != old ?? .off else { return [] }
         let texts =
             new.all.filter { old?[$0.name] != $0 }.map {

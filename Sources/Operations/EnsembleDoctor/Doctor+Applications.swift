@@ -18,7 +18,10 @@ extension Doctor {
     }
 
     /// Finds servers that admit clients which the launcher's record shuts out.
-    static func access(of ensemble: ManagedEnsemble) -> [Finding] {
+    static func access(of ensemble: ManagedEnsemble, _ facts: DoctorFacts) -> [Finding] {
+        if !ensemble.spec.hasApplications, facts.servers.contains(where: \.hasApplications) {
+            return [applicationsOfData]
+        }
         let (spec, revoked) = (ensemble.spec, CertificateKeeper(ensemble.folder).revoked)
         guard spec.hasApplications || !revoked.isEmpty, !ensemble.isChanging else { return [] }
         let census = ClientCensus(of: spec, in: ensemble.folder)
@@ -34,4 +37,11 @@ extension Doctor {
                 remedy: "\(census.hasOtherProgram ? spec.upgrade : Remedy(.apply))")
         ]
     }
+
+    /// The finding after a restore from an ensemble that had applications.
+    package static let applicationsOfData = Finding(
+        "access-differs", .warning,
+        "the data names applications that the spec lacks, and the servers refuse all other clients",
+        preparation: "write them into the spec, or 'applications: off', then: ",
+        remedy: "\(run: .apply, "SPEC")")
 }

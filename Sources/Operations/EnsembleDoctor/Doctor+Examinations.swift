@@ -23,7 +23,7 @@ extension Doctor {
         facts.readCertificates(of: ensemble)
         return automaticTLS(of: ensemble) + shadowedPorts(of: ensemble) + examine(facts)
             + supervision(of: ensemble) + leftovers(of: ensemble.folder)
-            + unsavedRecord(of: ensemble.folder) + access(of: ensemble) + (backup ?? [])
+            + unsavedRecord(of: ensemble.folder) + access(of: ensemble, facts) + (backup ?? [])
     }
 
     /// Examines servers that another tool starts.

@@ -77,6 +77,6 @@ extension ServerFacts {
         self.lag = lag
         earlyWarnings = seen.earlyWarnings
         warnings = seen.warnings
-        isRootOpen = seen.isRootOpen
+        (isRootOpen, hasApplications) = (seen.isRootOpen, seen.hasApplications)
     }
 }

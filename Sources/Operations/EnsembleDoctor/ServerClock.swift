@@ -52,7 +52,7 @@ enum ServerClock {
             try await client.waitUntilConnected(patience: .seconds(3))
             let answered = WallClock.seconds()
             // After this answer the client knows the session, and the server lists it.
-            _ = try await client.exists("/")
+            try await client.sync("/")
             let session = client.current.session
             fact = ProbeAddress.ask("cons", [server])[0]
                 .flatMap { opened(session, in: $0) }

@@ -58,7 +58,7 @@ final class PodAccess {
         let wish = Wish(
             applications: set.wishes["applications"], revoked: Set(serials),
             isRolling: set.isRolling)
-        if wish.applications?.hasPrefix("{") == true, !context.pod.hasApplications {
+        if wish.applications != nil, !context.pod.hasApplications {
             LauncherFile.writeNote("", to: Pod.markOfApplications, POSIXFileSystem())
         }
         let isLeader = context.control.standing()?.isLeader == true
@@ -85,27 +85,50 @@ final class PodAccess {
         _ wish: Wish, _ pod: Pod, _ api: KubernetesAPI, _ access: EnsembleAccess,
         _ outcome: inout Outcome
     ) async throws {
-        let wanted = try wish.applications.map { try Applications(spec: $0) }
-        if outcome.done != wish {
-            let report = try await AccessChange(access, seconds: seconds) { Task.isCancelled }.run(
-                revoking: wish.revoked
-            ) { present in
-                guard present != .off else { return wish.isRolling ? nil : wanted }
-                // Helm cannot tell a missing value from one without its last entry.
-                if wanted == nil {
-                    outcome.warning =
-                        "no application is served. Name them in the value applications, or set applications=off"
+        // A mistake in one value must not stop revocations and renewals.
+        let parsed = Result { try wish.applications.map { try Applications(spec: $0) } }
+        var served = (try? parsed.get())?.all ?? []
+        var failure: (any Error)?
+        do {
+            if outcome.done != wish {
+                let change = AccessChange(access, seconds: seconds) { Task.isCancelled }
+                let report = try await change.run(revoking: wish.revoked) { present in
+                    guard case .success(let wanted) = parsed else {
+                        served = present.all
+                        return nil
+                    }
+                    return choose(
+                        wanted, after: present, isRolling: wish.isRolling, &outcome.warning)
                 }
-                return wanted ?? .only([])
+                if report.hasChanges {
+                    outcome.events.append(
+                        "The access follows the values: \(report.total.counted("znode")) changed")
+                }
+                _ = try parsed.get()
+                if outcome.warning == nil { outcome.done = wish }
             }
-            if outcome.warning == nil { outcome.done = wish }
-            if report.hasChanges {
-                outcome.events.append(
-                    "The access follows the values: \(report.total.counted("znode")) changed")
-            }
-        }
-        for name in try await pod.renewSecrets(of: wanted?.all ?? [], revoked: wish.revoked, api) {
+        } catch { failure = error }
+        for name in try await pod.renewSecrets(of: served, revoked: wish.revoked, api) {
             outcome.events.append("The Secret \(name) has a new certificate")
         }
+        // Without these values, a failed look at the policy is no news.
+        if let failure, wish.applications != nil || !wish.revoked.isEmpty { throw failure }
+    }
+
+    private static func choose(
+        _ wanted: Applications?, after present: Applications, isRolling: Bool,
+        _ warning: inout String?
+    ) -> Applications? {
+        if present == .off {
+            guard isRolling, wanted ?? .off != .off else { return wanted }
+            warning = "the value applications waits until all pods have the new template"
+            return nil
+        }
+        // Helm cannot tell a missing value from one without its last entry.
+        if wanted == nil {
+            warning =
+                "no application is served. Name them in the value applications, or set applications=off"
+        }
+        return wanted ?? .only([])
     }
 }

@@ -99,8 +99,8 @@ struct ChangeOptions: ParsableArguments {
         let clients = source.clients
         source.noteLostAddresses()
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
-        if source.isLocal { try await removeApplications(notIn: source.wanted, of: folder) }
-        var access: AccessAccount?
+        var access =
+            source.isLocal ? try await removeApplications(notIn: source.wanted, of: folder) : nil
         try await apply(
             { settings in
                 var settings = settings
@@ -109,7 +109,9 @@ struct ChangeOptions: ParsableArguments {
                 return try source.applier(settings)
             }, name: source.name,
             afterSteps: {
-                if source.isLocal { access = try await folder.settleAccess(seconds: timeout, $0) }
+                if source.isLocal {
+                    access = try await folder.settleAccess(seconds: timeout, $0) ?? access
+                }
             },
             done: { report in
                 source.noteSpecFile()

@@ -91,7 +91,7 @@ struct DesiredStateSource {
             let folder = try home.find(file.ensemble)
             CommandHints.concern(folder.name, in: home)
             let lock = try lock(folder)
-            try DesiredState(folder).check(file.wanted)
+            try file.check(in: folder)
             self.init(file.wanted, in: folder, holding: lock)
             madeFor = file.madeFor
             unrecordedLeaving = nil
@@ -252,5 +252,18 @@ extension DesiredState {
                     + "remove or replace servers, move the leader, or check a roll with its "
                     + "test client, until you apply a spec without that key.")
         }
+    }
+}
+
+extension ChangePlanFile {
+    /// Throws if the plan would bring back a removed server or application.
+    fileprivate func check(in folder: EnsembleFolder) throws {
+        try DesiredState(folder).check(wanted)
+        guard try ![applications, wanted.applications].contains(folder.load()?.applications) else {
+            return
+        }
+        throw LauncherError(
+            "the applications have changed since the plan. Make a new one: \(run: .plan, "SPEC", "--out", "FILE")"
+        )
     }
 }

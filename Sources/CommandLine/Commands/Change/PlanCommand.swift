@@ -49,7 +49,8 @@ struct PlanCommand: AsyncParsableCommand {
                             ++ "instead: '\(run: .apply, "SPEC")'")
                 }
                 let file = ChangePlanFile(
-                    ensemble: name, madeFor: plan.madeFor, wanted: source.wanted)
+                    ensemble: name, madeFor: plan.madeFor, wanted: source.wanted,
+                    applications: try options.ensemble.place.home.folder(name).load()?.applications)
                 try LauncherFile.write(file.text(plan), asked: Files.absolute(out))
             }
             let folder = source.isLocal ? options.ensemble.place.home.folder(name) : nil

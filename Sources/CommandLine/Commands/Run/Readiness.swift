@@ -1,4 +1,5 @@
 import ConsoleAccess
+import EnsembleDoctor
 import Ensembles
 import Formats
 import Messages
@@ -49,6 +50,11 @@ struct Readiness {
             _ = try await ensemble.folder.changeAccess(
                 to: ensemble.spec.applications, seconds: seconds
             ) { interruption.hasCome }
+        }
+        if ensemble.spec.applications == nil, status.servers.contains(where: \.hasApplications) {
+            Program.note(
+                "\(Doctor.applicationsOfData.text). To change that, \(Doctor.applicationsOfData.remedy)"
+                    as Message)
         }
         if isReady { return show(status, output) }
         if hasLost { throw lost(status) }

@@ -1,17 +1,22 @@
 import ArgumentParser
+import Ensembles
 
 /// The subcommand `aviary start ID…`.
-struct StartCommand: ParsableCommand {
+struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Start stopped servers.",
         discussion: "'aviary wait' then waits until they serve.")
 
     @OptionGroup var servers: ServerOptions
 
-    func run() throws {
-        try Program.run {
+    func run() async throws {
+        try await Program.run {
             var ensemble = try servers.find()
             var started: [Int] = []
+            // The data may have an older policy, as after a restore.
+            let hasPolicy =
+                ensemble.spec.hasApplications || !CertificateKeeper(ensemble.folder).revoked.isEmpty
+            let needsPolicy = hasPolicy && ensemble.status().leader == nil
             try ensemble.exclusively(for: "start") { ensemble in
                 try ensemble.checkIDs(servers.ids)
                 ensemble.folder.noteOpenRestore()
@@ -26,6 +31,14 @@ struct StartCommand: ParsableCommand {
             try servers.checkAlive(ensemble, started)
             servers.report(ensemble, started, "started")
             try ensemble.folder.adjustSupervisor()
+            guard needsPolicy else { return }
+            let voters = ensemble.spec.servers.count { !$0.isObserver }
+            let (hasLeader, _) = ensemble.wait(seconds: 60) {
+                $0.leader != nil
+            } while: { status in
+                status.servers.count { $0.pid != nil } > voters / 2
+            }
+            if hasLeader { try await ensemble.folder.settleAccess(seconds: 60, Interruption()) }
         }
     }
 }

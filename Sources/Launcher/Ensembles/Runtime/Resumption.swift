@@ -62,9 +62,15 @@ package struct Resumption: Equatable, Sendable {
             // The servers do not know how their hosts are reached, so such edits take effect at
             // once.
             spec = known.reached(like: edited).supervised(like: edited)
+            // Other applications can shut clients out, so they wait for `apply`.
+            spec.applications = known.applications
+            let waiting = SpecDifference.between(
+                applications: known.applications, edited.applications)
             let adopted = SpecDifference.between(known, known.supervised(like: edited))
-            left = all.filter { $0.kind != .reach && !adopted.contains($0) }
-            taken = all.filter { $0.kind == .reach || adopted.contains($0) }
+            left = all.filter { $0.kind != .reach && !adopted.contains($0) } + waiting
+            taken = all.filter { $0.kind == .reach || adopted.contains($0) }.filter {
+                !waiting.contains($0)
+            }
             return
         }
         spec = edited

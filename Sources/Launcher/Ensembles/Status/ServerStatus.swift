@@ -46,6 +46,8 @@ package struct ServerStatus: Sendable {
     package var earlyWarnings: [String: Int] = [:]
     /// Whether the server has TLS or logins, but every client may change `/`.
     package var isRootOpen = false
+    /// Whether the server serves only the applications that its data names.
+    package var hasApplications = false
     /// The sentences of these warnings, as far as the server tells them.
     package var warnings: [ServerWarning] = []
     /// The digest of the server's tree at its last zxid.
@@ -172,6 +174,7 @@ package struct ServerStatus: Sendable {
             if count > 0 { earlyWarnings[kind] = count }
         }
         warnings = answer.figures.warnings
+        hasApplications = answer.figures["zk_applications"] != nil
         isRootOpen = answer.figures.count("zk_root_open") == 1
         digests = TreeDigests(answer.figures["zk_tree_digest"])
         leaderDigests = TreeDigests(answer.figures["zk_leader_tree_digest"])

@@ -36,7 +36,7 @@ extension EnsembleFolder {
     package var securityOfClients: ClientSecurity {
         var security = security
         let servers = (try? load()).map { ServerFolder.all(of: $0, in: path) } ?? []
-        if servers.contains(where: { $0.requiresOtherLogin || $0.spec.hasApplications }) {
+        if servers.contains(where: { $0.requiresOtherLogin || $0.spec.applications != nil }) {
             security.password = operatorCredential?.authentication
         }
         return security

@@ -117,6 +117,7 @@ package struct ServerFacts: Equatable, Sendable {
     /// The number of early warnings in the server's log that still hold, by kind.
     package var earlyWarnings: [String: Int] = [:]
     package var isRootOpen = false
+    package var hasApplications = false
     /// The warnings with their znode or file.
     package var warnings: [ServerWarning] = []
     /// The version of the configuration that the server uses, in hexadecimal.

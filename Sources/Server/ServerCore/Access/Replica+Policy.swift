@@ -94,6 +94,12 @@ extension Replica {
         return shares
     }
 
+    var policySamples: [MetricSample] {
+        rootSamples
+            + (policy.applications == .off
+                ? [] : [MetricSample("applications", .gauge(Int64(policy.applications.all.count)))])
+    }
+
     var applicationWarnings: [StandingWarning] {
         policy.pending.map {
             StandingWarning("older znodes of the application \($0) are not protected yet")
@@ -117,7 +123,7 @@ extension Replica {
     }
 
     /// On a server with TLS or logins: whether every client may delete below `/`, or change its ACL.
-    var rootSamples: [MetricSample] {
+    private var rootSamples: [MetricSample] {
         guard !settings.access.providers.isDisjoint(with: [.x509, .sasl]), !database.isPartial
         else { return [] }
         let isOpen = access.allows([.delete, .admin], acl: tree.acl(of: .root), credentials: [])
