@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable
 
 from figures import Figure, Figures
-from peers import BusyClients, Etcd, Launcher, Peers, closed, eventually
+from peers import BusyClients, Etcd, Launcher, Peers, closed, eventually, load
 
 
 def dropped(name: str) -> Figure:
@@ -122,4 +122,27 @@ def planned(peers: Peers, options: argparse.Namespace) -> Figures:
             aviary("down", "--purge")
 
 
-ALL: dict[str, Callable[[Peers, argparse.Namespace], Figures]] = {"changes-planned": planned, "changes-failures": failures}
+def applications(peers: Peers, options: argparse.Namespace) -> Figures:
+    """Two ensembles with TLS take turns: one without the key `applications`, and one in which the load has a quota."""
+    shared = {"applications": {"load": {"path": "/zkload", "quota": {"znodes": 10**8}}, "other": {"path": "/other"}}}
+    with contextlib.ExitStack() as stack:
+        targets = []
+        for more in ({}, shared):
+            aviary = Launcher(peers.place("aviary"))
+            aviary.folder.mkdir()
+            (aviary.folder / "orders.yaml").write_text(json.dumps({"servers": 3, "tls": "auto", "supervise": False, **more}))
+            stack.callback(aviary, "down", "--purge")
+            aviary.do("up", aviary.folder / "orders.yaml", "--detach")
+            targets.append((aviary.addresses(), [row["pid"] for row in aviary.ready()["servers"]], "--certificate",
+                            closed.application(aviary.do, aviary.folder / "load")["certfile"]))
+        for kind, depth in (("set", 1), ("set", 16), ("create-delete", 1), ("create-delete", 16)):
+            figure = Figure(f"{kind}, {depth} at a time: processor time with applications, as a part of that without", "")
+            for _ in range(options.rounds):
+                without, within = (load(*each, "--op", kind, "--connections", 16, "--pipeline", depth, "--seconds", options.seconds,
+                                        "--warmup", 0.3, tls=True)["server_cpu_us_per_op"] for each in targets)
+                figure.add("aviary", within / without)
+            yield figure
+
+
+ALL: dict[str, Callable[[Peers, argparse.Namespace], Figures]] = {
+    "changes-planned": planned, "changes-failures": failures, "applications": applications}

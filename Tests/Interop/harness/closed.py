@@ -1,4 +1,5 @@
 """Clients and checks for ensembles with the key `tls`. They use Python's TLS, and none of ours."""
+import contextlib
 import json
 import pathlib
 import socket
@@ -6,6 +7,7 @@ import ssl
 from collections.abc import Callable
 from typing import Any
 
+from conformance import zkwire
 from harness.tls import PATIENCE
 
 Options = dict[str, Any]
@@ -51,3 +53,20 @@ def shown(address: str, options: Options) -> dict[str, Any]:
 def require_closed(addresses: str, options: Options) -> None:
     for address in addresses.split(","):
         assert serves(address, options) and not serves(address) and not serves(address, {"ca": options["ca"]}), address
+
+
+def session(address: str, options: Options) -> zkwire.Session:
+    host, _, port = address.rpartition(":")
+    context = ssl.create_default_context(cafile=options["ca"])
+    context.check_hostname = False
+    context.load_cert_chain(options["certfile"])
+    return zkwire.Session(host, int(port), io_timeout=60, tls=context)
+
+
+def reads(address: str, options: Options, path: str) -> bool:
+    """Whether such a client gets the data of a znode."""
+    try:
+        with contextlib.closing(session(address, options)) as own:
+            return own.call(zkwire.GET_DATA, zkwire.Out().string(path).bool(False).bytes()).err == 0
+    except (zkwire.Disconnected, ssl.SSLError, ConnectionResetError, BrokenPipeError):
+        return False

@@ -1,4 +1,5 @@
 """The chart's `tls.auto` on a real Kubernetes: the pods make a CA, and manage an ensemble that needs certificates and logins."""
+import base64
 import json
 import pathlib
 
@@ -80,6 +81,57 @@ def test_running_release_is_closed_and_stays_manageable(cluster: Namespace, tmp_
     assert cluster.ask(2, "/precious")["/precious"] == "kept"
     say(f"longest pause with TLS: {writer.pause()} s")
     writer.check()
+
+
+def test_applications_get_their_subtrees_and_secrets(cluster: Namespace, tmp_path: pathlib.Path) -> None:
+    def upgrade(*names: str, revoked: tuple[str, ...] = ()) -> None:
+        cluster.helm({"replicaCount": 3, "tls": {"auto": True, "revoked": revoked}, "backup": {"enabled": True},
+                      "applications": {name: {"path": f"/{name}", "quota": {"znodes": 2000000}} for name in names}})
+
+    def files(name: str, other_than: dict | None = None) -> dict:
+        def fetch() -> dict | None:
+            data = cluster.get("secret", f"{cluster.name}-app-{name}")["data"]
+            own, ca = (tmp_path / str(hash(data[key])) for key in ("client.pem", "ca.pem"))
+            own.write_bytes(base64.b64decode(data["client.pem"]))
+            ca.write_bytes(base64.b64decode(data["ca.pem"]))
+            found = {"use_ssl": True, "ca": str(ca), "certfile": str(own), "keyfile": str(own)}
+            return found if found != other_than else None
+        return eventually(fetch, 180, f"the Secret of {name}", 1)
+
+    def policy() -> dict:
+        return json.loads(cluster.aviary(0, "cli", "get", "/zookeeper/access"))
+    upgrade("shop", "bank")
+    cluster.wait_ready(3)
+    starts, shop, bank = cluster.starts(), files("shop"), files("bank")
+    eventually(lambda: policy()["pending"] == [], 120, "the policy", 1)
+    cluster.aviary(1, "cli", "create", "/shop/a", "42")
+    cluster.client = bank
+    with pytest.raises(AssertionError, match="NoAuth"):
+        cluster.ask(0, "/shop/a")
+    cluster.client = shop
+    assert cluster.ask(0, "/shop/a")["/shop/a"] == "42"
+    serial = cluster.run("openssl", "x509", "-noout", "-serial", "-in", shop["certfile"]).strip().partition("=")[2]
+    upgrade("shop", revoked=(serial,))
+    cluster.client = new = files("shop", shop)
+    refuses(cluster, shop)
+    cluster.client = bank
+    with pytest.raises(AssertionError, match="kazoo"):
+        cluster.ask(0, "/bank")
+    cluster.aviary(0, "tls", "replace-ca")
+    cluster.client = files("shop", new)
+    cluster.aviary(0, "tls", "replace-ca", "--finish", "--if-all-renewed")
+    assert cluster.ask(2, "/shop/a")["/shop/a"] == "42" and cluster.starts() == starts
+    eventually(lambda: cluster.kubectl("exec", f"deploy/{cluster.name}-backup", "--", "aviary", "history", "/shop/a", "--data", "/backup/zookeeper"),
+               180, "the backup", 2)
+
+
+def test_the_secret_of_an_application_is_renewed(cluster: Namespace) -> None:
+    def certificate() -> str:
+        return cluster.get("secret", f"{cluster.name}-app-shop")["data"]["client.pem"]
+    cluster.helm({"replicaCount": 1, "tls": {"auto": True}, "applications": {"shop": {"path": "/shop"}},
+                  "extraEnvVars": [{"name": "AVIARY_POD_TLS_SECONDS", "value": "30"}]})
+    first = eventually(certificate, 180, "the Secret", 1)
+    eventually(lambda: certificate() != first, 180, "a new certificate", 2)
 
 
 @pytest.mark.alone

@@ -174,6 +174,16 @@ def test_equal_findings_lead_to_their_znode_and_its_history(page, mock):
     assert page.text(".changes li").count(console_data.HOSTILE[0]) == 3 and not page.all("main img, main script")
 
 
+def test_zones_the_supervisor_and_one_repair_are_shown(page, mock):
+    mock.state["servers"][0] |= {"zone": "north", "supervisorAgeSeconds": 600}
+    mock.state["findings"] = [{"code": ids, "severity": "error", "server": None, "text": f"paused: {ids}", "remedy": f"aviary resume {ids}"}
+                              for ids in ("1", "2", "1 2")]
+    page.shows("zone north", "#servers")
+    page.shows("Supervisor\nsilent", "#overview")
+    page.shows("aviary resume 1 2", "#urgent")
+    assert len(page.all("#urgent .command")) == 1
+
+
 def test_the_heaviest_user_is_named(page):
     page.click("Traffic")
     page.shows("10.0.0.7 causes 93 % of the bytes sent", "#culprit")

@@ -319,6 +319,7 @@ def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.
         case('digest_mismatches_count{job="zookeeper"}', "0+1x10", ["TreeDiffers"]),
         case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["CertificateExpires"]),
         case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["TrustedCAExpires"], days=31),
+        case('early_warnings{job="zookeeper", key="clients"}', "1x10", ["ClientCertificateExpires"]),
         case('early_warnings{job="zookeeper", key="counters"}', "1x10", ["TroubleAhead"]),
         case('early_warnings{job="zookeeper", key="tree"}', "0x10", [])]}))
     ran = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)

@@ -14,7 +14,7 @@ CONFIG = """<clickhouse>
     <tcp_port>{tcp}</tcp_port>
     <interserver_http_host>127.0.0.1</interserver_http_host>
     <interserver_http_port>{interserver}</interserver_http_port>
-    <zookeeper>{nodes}</zookeeper>
+    <zookeeper>{nodes}</zookeeper>{tls}
     <macros><shard>s1</shard><replica>{folder.name}</replica></macros>
     <remote_servers><pair><shard><internal_replication>true</internal_replication>{replicas}</shard></pair></remote_servers>
     <distributed_ddl><path>/clickhouse/task_queue/ddl</path></distributed_ddl>
@@ -26,21 +26,28 @@ CONFIG = """<clickhouse>
     <mlock_executable>false</mlock_executable>
 </clickhouse>
 """
+TLS = """<openSSL><client>
+    <certificateFile>{certfile}</certificateFile><privateKeyFile>{keyfile}</privateKeyFile><caConfig>{ca}</caConfig>
+</client></openSSL>"""
 
 
 class ClickHouse(Database):
     columns = 0
+    # The files of its certificate, as kazoo names them.
+    tls: dict[str, str] | None = None
 
     def start(self) -> str:
         self.ports, native = ([places.free_port() for _ in range(2)] for _ in range(2))
         nodes = "".join("<node><host>{}</host><port>{}</port></node>".format(*each.split(":")) for each in self.addresses.split(","))
+        if self.tls:
+            nodes = nodes.replace("</node>", "<secure>1</secure></node>")
         replicas = "".join(f"<replica><host>127.0.0.1</host><port>{port}</port></replica>" for port in native)
         for replica in (0, 1):
             folder = self.folder / f"replica{replica}"
             folder.mkdir()
             config = folder / "config.xml"
             config.write_text(CONFIG.format(folder=folder, http=self.ports[replica], tcp=native[replica], interserver=places.free_port(),
-                                            nodes=nodes, replicas=replicas))
+                                            nodes=nodes, replicas=replicas, tls=TLS.format(**self.tls) if self.tls else ""))
             words = [sys.executable, PROGRAMS / "clickhouse_server.py", CLICKHOUSE / "chdb" / "_chdb.abi3.so", f"--config-file={config}"]
             self.services.append(Service(folder, words, dict(ENVIRONMENT, CLICKHOUSE_WATCHDOG_ENABLE="0")))
         self.wait(lambda: all(http(port, "/ping") for port in self.ports), "two servers")

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 
-from .. import places
+from .. import closed, places
 from ..launcher import steps_until
 from ..waiting import eventually
 from .world import World
@@ -92,6 +92,28 @@ def renew(world: World) -> bool | None:
     world.withdrawn.append(world.options)
     world.start_application(is_new=True)
     world.do("tls", "replace-ca", "--finish")
+    world.guests.clear()
+
+
+def share(world: World) -> bool | None:
+    """Gives /guest to a new application, or to none. Its former owner loses it."""
+    if "tls" not in world.spec:
+        return False
+    world.spec["applications"] = {"shop": {"path": "/shop", "certificate": [f"CN=shop{number}" for number in range(16)], "quota": {"znodes": 10**6}}}
+    world.guests = [(options, False) for options, _ in world.guests[-2:]]
+    if world.random.random() < 0.7:
+        name = f"guest{world.random.getrandbits(32)}"
+        world.spec["applications"][name] = {"path": "/guest"}
+        world.guests.append((closed.application(world.do, world.folder / name), True))
+    world.do("apply", world.write_spec())
+
+
+def revoke(world: World) -> bool | None:
+    if "tls" not in world.spec:
+        return False
+    old = closed.application(world.do, world.folder / str(world.random.getrandbits(32)) / f"shop{len(world.withdrawn)}")
+    world.do("tls", "revoke", old["certfile"])
+    world.guests.append((old, False))
 
 
 def complete_backup(world: World) -> None:
@@ -216,7 +238,7 @@ def two_machines(world: World) -> bool | None:
 
 
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
-         use_old_copy, two_machines, move_leader)
+         use_old_copy, two_machines, move_leader, share, revoke)
 
 
 def live(world: World, count: int) -> None:

@@ -38,7 +38,7 @@ class Application(threading.Thread):
             name = uuid.uuid4().hex
             # A write without an answer may be missing.
             with contextlib.suppress(Exception):
-                self.client.create_async(f"/{name}").get(timeout=3)
+                self.client.create_async(f"/shop/{name}", makepath=True).get(timeout=3)
                 self.acknowledged.add(name)
 
     def end(self) -> None:
@@ -66,6 +66,8 @@ class World:
         self.acknowledged: set[str] = set()
         self.options: closed.Options = {}
         self.withdrawn: list[closed.Options] = []
+        # The certificates of other applications, with whether each may read /guest.
+        self.guests: list[tuple[closed.Options, bool]] = []
         self.application: Application | None = None
         self.lost_hosts: set[int] = set()
         self.last_id, self.began = 3, time.monotonic()
@@ -157,12 +159,14 @@ class World:
         for row in rows:
             reader = clients.kazoo(row["client"], **self.options)
             try:
-                names = eventually(lambda reader=reader: reader.sync("/") and reader.get_children("/"), 30, "the znodes")
+                names = eventually(lambda reader=reader: reader.sync("/") and reader.get_children("/shop"), 30, "the znodes")
             finally:
                 clients.let_go(reader)
             assert written <= set(names), f"server {row['id']} lacks {len(written - set(names))} acknowledged writes"
             for options in self.withdrawn:
                 assert not closed.serves(row["client"], options | {"ca": self.options["ca"]}), "a withdrawn certificate works"
+            for options, is_allowed in self.guests:
+                assert [closed.reads(row["client"], options, path) for path in ("/guest", "/shop")] == [is_allowed, False], options
 
     def agreed_status(self) -> list[dict]:
         status, wanted = self.aviary.status(), self.spec["servers"]
