@@ -110,8 +110,8 @@ def keys() -> Iterator[str]:
         yield f"### {topic}"
         yield table(["key", "values", "live"],
                     sorted([f"`{key['name']}`", range_of(key), "yes" * key["live"]] for key in known["keys"] if key["topic"] == topic))
-    # The parser looks at these lists only for keys that it does not read. It reads these two as part of the family `ssl.`.
-    read = {key["name"] for key in known["keys"]} | {"ssl.allowReverseDnsLookup", "ssl.quorum.allowReverseDnsLookup"}
+    # The parser looks at these lists only for keys that it does not read.
+    read = {key["name"] for key in known["keys"]}
     for title, field in {"Always on": "alwaysOn", "Accepted without effect": "withoutEffect"}.items():
         yield f"### {title}"
         yield "\n".join(f"- `{name}`" for name in known[field] if name not in read)

@@ -30,6 +30,7 @@ package final class AccessChange {
     private static let countAtOnce = 256
 
     private let session: VerifiedSession
+    private let clock = OwnThread("access")
     private let isPlan: Bool
     private let seconds: Double
     private let isInterrupted: () -> Bool
@@ -116,7 +117,7 @@ package final class AccessChange {
                         isPassing ? .unreachable : .failed,
                         "the change of access is not complete: \(error.description)")
                 }
-                try await Task.sleep(for: .milliseconds(100))
+                await clock.sleep(milliseconds: 100)
             }
         }
         throw LauncherError(.interrupted, "interrupted while znodes got their ACLs")

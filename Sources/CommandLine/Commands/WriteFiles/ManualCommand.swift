@@ -17,8 +17,7 @@ struct ManualCommand: ParsableCommand {
             .I SUBCOMMAND
             [options]
             .SH DESCRIPTION
-            .B aviary up
-            starts three servers on this machine.
+            Aviary starts, changes and examines ZooKeeper ensembles.
             .B aviary help
             .I SUBCOMMAND
             explains the options of a subcommand.

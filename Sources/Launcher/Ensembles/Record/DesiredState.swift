@@ -277,13 +277,7 @@ package struct DesiredState {
         self.standIns = standIns.ids
         try checkStandIns(meant)
         if !new.isCount { usedIDs.formUnion(new.servers.map(\.id)) }
-        var result = meant.naming(spec)
-        try result.checkApplications()
-        if new.applications == nil, spec.hasApplications {
-            notes.append(
-                "The spec has no key applications, so all of them stay. 'applications: {}' removes them."
-            )
-        }
+        var result = try meant.completed(by: spec, notes: &notes)
         result.ssh = new.ssh ?? spec.ssh
         result.isCount = spec.isCount
         result.name = spec.name

@@ -97,6 +97,20 @@ extension EnsembleSpec {
         return nil
     }
 
+    /// Returns the spec with its open values filled in, and throws if its applications cannot work then.
+    func completed(by known: EnsembleSpec, notes: inout [String]) throws(LauncherError)
+        -> EnsembleSpec
+    {
+        let whole = naming(known)
+        try whole.checkApplications()
+        if applications == nil, known.hasApplications {
+            notes.append(
+                "The spec has no key applications, so all of them stay. 'applications: {}' removes them."
+            )
+        }
+        return whole
+    }
+
     package func checkApplications() throws(LauncherError) {
         if let obstacleToApplications { throw LauncherError(.wrong, obstacleToApplications) }
     }
