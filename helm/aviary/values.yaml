@@ -278,7 +278,7 @@ backup:
   size: 20Gi
   storageClass: ""
   existingClaim: ""
-  # Default: as the servers. It needs up to twice the memory of a server.
+  # Default: as the servers. It needs about the memory of a server.
   resources: {}
 
 # A new installation begins with the data of a backup. An ensemble that exists is never changed.

@@ -97,9 +97,11 @@ def test_a_join_streams_on_both_sides(way, make_ensemble):
 
 
 def test_a_backup_and_its_trial_need_the_data_once(make_ensemble, tmp_path):
-    leader = make_ensemble(config={"aviary.leaderTimeoutMs": 0}).start().wait_ready().leader()
+    ensemble = make_ensemble(config={"aviary.leaderTimeoutMs": 0}).start().wait_ready()
+    leader = ensemble.leader()
     assert create(leader.session(), 100_000) == {0: 100_000}
-    require_small("backup", peak_of("backup", tmp_path / "backup", "--once", "--server", leader.address, "--dir", tmp_path), megabytes(leader.process.pid))
+    require_small("backup", peak_of("backup", tmp_path / "backup", "--once", "--server", ensemble.addresses, "--dir", tmp_path),
+                  megabytes(leader.process.pid))
 
 
 def test_the_smallest_voter_decides_also_while_it_is_down(make_ensemble, kazoo):
