@@ -11,8 +11,8 @@ import pytest
 
 from .record import Record, fingerprint, tracked
 
-# Of the tests in Swift and the simulator, pytest runs only the tests of the client.
-SWIFT_TESTS = r"(Tests/(?!Client/|Interop/)|Sources/Testing/).*\.swift"
+# Of the tests in Swift and the simulator, pytest runs only the tests of the client. No test reads the measured ratios.
+SWIFT_TESTS = r"(Tests/(?!Client/|Interop/)|Sources/Testing/).*\.swift|bench/ratios\.json"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -85,7 +85,9 @@ extension Doctor {
                 Finding(
                     "quorum-unknown", .error,
                     "too few servers can be asked from here; other clients may get answers",
-                    remedy: command(.status) ++ "   # after you have corrected that"))
+                    remedy: command(.status)
+                        ++ "   # after you have corrected that. For lost servers, see EMERGENCY.md")
+            )
         } else if isAnySupposedToRun || isDataOfMajorityLost, margin.mayFail == nil {
             findings.append(
                 Finding(

@@ -39,7 +39,10 @@ extension Doctor {
                             ? ", and a host that is not this machine needs runtime: ssh in the spec"
                             : ""),
                     remedy:
-                        "getent hosts \(server.host)   # correct DNS, or the host in the spec"
+                        "getent hosts \(server.host)   # "
+                        ++ (facts.isExternal
+                            ? "start its container or pod, or correct DNS"
+                            : "correct DNS, or the host in the spec")
                 ))
         }
         if !server.isRunning {
@@ -62,7 +65,12 @@ extension Doctor {
     }
 
     private func unanswered(_ server: ServerFacts) -> Finding {
-        Finding(
+        if margin.mayFail == nil, server.hasAnswered || facts.isInPod {
+            return Finding(
+                "server-silent", .error, server: server.id, "server \(server.id) serves no clients",
+                remedy: bringBackMajority)
+        }
+        return Finding(
             "server-silent", .error, server: server.id,
             "server \(server.id) does not answer srvr at \(server.host):\(server.port)",
             remedy:

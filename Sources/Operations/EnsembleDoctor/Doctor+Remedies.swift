@@ -83,6 +83,10 @@ extension Doctor {
         if isDataOfMajorityLost {
             return command(.recover) ++ "   # a majority has lost its data: this says what is left"
         }
+        if facts.isInPod {
+            return
+                "kubectl events --for statefulset/\(facts.ensemble)   # NoQuorum has the reason and the repair"
+        }
         let recovery: Message
         if facts.isExternal {
             recovery = "\(run: .recover, "--plan", "--data", "zoo.cfg")"

@@ -38,6 +38,8 @@ package struct DoctorFacts: Equatable, Sendable {
     package var obstacles: [String] = []
     /// Whether another tool starts the servers, so that only their answers are known.
     package var isExternal = false
+    /// Whether the doctor runs in a pod of the ensemble.
+    package var isInPod = false
     /// Whether an interrupted change can continue.
     package var isChangeInterrupted = false
     /// Whether a restore has given only some of the servers their new data.
@@ -71,7 +73,7 @@ package struct DoctorFacts: Equatable, Sendable {
 extension ServerFacts {
     /// Takes over what the server reports about itself.
     mutating func adopt(_ seen: ServerStatus, lag: Int?) {
-        mode = seen.mode
+        (mode, hasAnswered) = (seen.mode, seen.hasAnswered)
         unknown = seen.isUnknown ? seen.failure : nil
         configurationVersion = seen.configurationVersion
         self.lag = lag

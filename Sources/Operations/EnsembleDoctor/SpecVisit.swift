@@ -35,6 +35,7 @@ package struct SpecVisit {
         facts.specFile = file
         if spec.runtime == .external {
             facts.isExternal = true
+            facts.isInPod = ProcessEnvironment["AVIARY_STATEFUL_SET"] == spec.name
             observeRunning(&facts)
             for index in facts.servers.indices where facts.servers[index].mode != nil {
                 facts.servers[index].clock = await ServerClock.ask(
@@ -197,7 +198,8 @@ package struct SpecVisit {
             // With another address for clients, only the servers must know the name.
             server.addresses =
                 Probe.names(of: folder.server.host) ?? Probe.names(of: server.host).map { _ in [] }
-            server.hasConfiguration = text != nil
+            // A server also answers that it refuses the word, or that it has no leader.
+            server.hasConfiguration = text?.contains("tickTime=") == true
             server.settings = settings(text)
             server.data = DirectoryFacts(server.settings.dataDirectory)
             if let seen = status.servers.first(where: { $0.id == server.id }) {

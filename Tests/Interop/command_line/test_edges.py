@@ -46,3 +46,16 @@ def test_a_terminal_breaks_lines_between_words(words):
         os.close(each)
     breaks = [line[place - 1:place + 1] for line in lines for place in range(50, len(line), 50)]
     assert breaks and all(" " in each for each in breaks), lines
+
+
+def test_the_doctor_does_not_guess_about_servers_of_another_tool(make_ensemble, aviary):  # noqa: F811
+    ensemble = make_ensemble(config={"tickTime": 2000})
+    ensemble[3].config["4lw.commands.whitelist"] = "srvr"
+    ensemble[3].write_files()
+    ensemble.start().wait_ready()
+    spec = aviary.folder / "other.yaml"
+    spec.write_text(aviary.do("import", *(each.cfg for each in ensemble)).replace("runtime: process", "runtime: external"))
+    assert "tickTime" not in aviary("doctor", spec)[1]
+    for number in (2, 3):
+        ensemble[number].kill()
+    eventually(lambda: "server 1 serves no clients" in aviary("doctor", spec)[1], 60, "the lost quorum")

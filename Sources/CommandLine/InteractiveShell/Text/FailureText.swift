@@ -54,6 +54,9 @@ extension CommandFailure {
     static func unreachable(_ servers: String, _ cause: String?) -> CommandFailure {
         let reason = cause.map { ": \($0)" } ?? ""
         let isAboutTLS = reason.contains("certificate") || reason.contains("TLS")
+        let refusal =
+            reason.contains("server closed")
+            ? " A server that refuses a client, as for a revoked certificate, logs why." : ""
         let next =
             isAboutTLS
             ? """
@@ -61,7 +64,7 @@ extension CommandFailure {
             with -server HOST:PORT.
             """
             : """
-            Is one running there, and does its ensemble have a quorum?
+            Is one running there, and does its ensemble have a quorum?\(refusal)
             Next: aviary status, or name another server with -server HOST:PORT.
             """
         return CommandFailure(

@@ -92,6 +92,14 @@ extension ManagedEnsemble {
         for server in servers where server.ensemblePath != folder.path {
             try (server.fileSystem as? any TreeRemover)?.removeTree(server.ensemblePath)
         }
+        let hosts = Set(spec.servers.map(\.host))
+        for former in folder.formerServers
+        where spec.runtime == .ssh && !hosts.contains(former.host) {
+            let path = ServerFolder(former, of: spec, in: folder.path).ensemblePath
+            left.append(
+                "The former host \(former.host) may still have data of server \(former.id) in \(path)"
+            )
+        }
         try folder.purge()
         return left
     }

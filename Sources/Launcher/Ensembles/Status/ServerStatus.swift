@@ -74,7 +74,7 @@ package struct ServerStatus: Sendable {
     /// The state of a server about which nothing is known.
     static let silence = "no answer"
     /// Whether anything answers at the client address.
-    private(set) var hasAnswered = false
+    package private(set) var hasAnswered = false
     /// Why the server has not answered; nil if it has, or if it certainly does not run.
     package private(set) var failure: ProbeFailure?
 

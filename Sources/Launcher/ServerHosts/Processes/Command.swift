@@ -24,7 +24,7 @@ package struct CommandResult {
 
     /// The last line of the program's error message.
     package var complaint: String {
-        let lines = (errors.isEmpty ? output : errors).split(separator: "\n")
+        let lines = (errors.isEmpty ? output : errors).split(whereSeparator: \.isNewline)
         // A hint where to read more is not the error.
         let telling = lines.last { !$0.hasPrefix("Run '") && !$0.hasPrefix("See '") }
         return telling.map(String.init) ?? "exit code \(code)"

@@ -25,7 +25,7 @@ package enum KnownKeys {
         "forward_learner_requests_to_commit_processor_disabled",
         "follower.skipLearnerRequestToNextProcessor", "quorum.cnxn.threads.size",
         "ssl.context.supplier.class", "ssl.sslProvider", "ssl.quorum.context.supplier.class",
-        "ssl.quorum.sslProvider", "ssl.authProvider",  "enableEagerACLCheck",
+        "ssl.quorum.sslProvider", "ssl.authProvider", "enableEagerACLCheck",
         "leader.ackLoggingFrequency", "letAnySaslUserDoX", "jmx.log4j.disable",
         "metricsProvider.numWorkerThreads", "metricsProvider.maxQueueSize",
         "metricsProvider.workerShutdownTimeoutMs",
