@@ -46,8 +46,8 @@ def test_ensemble_of_an_older_release_stays_open_with_advice_to_close_it(aviary,
     record.write_text("".join(line for line in record.read_text().splitlines(keepends=True) if not line.startswith("listen")))
     code, _, err = aviary("up", "--detach")
     assert code == 0 and is_open("127.0.0.2", first), err
-    [told] = [line for line in err.splitlines() if "Close it: " in line]
-    for command in told.split("Close it: ")[1].split(" && "):
+    [told] = [line for line in err.splitlines() if "To allow only this one: " in line]
+    for command in told.split("To allow only this one: ")[1].split(" && "):
         words = shlex.split(command)[1:]
         assert aviary(*words, *(["--detach"] if words[0] == "up" else []))[0] == 0, command
     assert is_open("127.0.0.1", first) and not is_open("127.0.0.2", first)

@@ -85,6 +85,7 @@ private let ofTLS = [
     "trustStore.type=PEM", "protocol=TLSv1.2", "enabledProtocols=TLSv1.2",
     "ciphersuites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "clientAuth=none",
     "hostnameVerification=false", "handshakeDetectionTimeoutMillis=1",
+    "allowReverseDnsLookup=false",
 ]
 
 @Test(
@@ -136,8 +137,7 @@ private let ineffective = [
     "jvm.pause.monitor", "jvm.pause.warn-threshold.ms", "jvm.pause.info-threshold.ms",
     "jvm.pause.sleep.time.ms", "ssl.authProvider", "letAnySaslUserDoX",
     "kerberos.minReLoginTimeMs", "jaasLoginRenew",
-    "requireKerberosConfig", "kinit", "fips-mode", "ssl.allowReverseDnsLookup",
-    "ssl.quorum.allowReverseDnsLookup", "ssl.context.supplier.class", "ssl.sslProvider",
+    "requireKerberosConfig", "kinit", "fips-mode", "ssl.context.supplier.class", "ssl.sslProvider",
     "admin.httpVersion", "metricsProvider.numWorkerThreads", "metricsProvider.maxQueueSize",
     "metricsProvider.workerShutdownTimeoutMs",
     "metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds", "audit.impl.class",
