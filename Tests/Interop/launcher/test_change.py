@@ -178,7 +178,7 @@ def test_roll_restores_the_old_binary_if_the_new_one_does_not_serve(aviary, text
     code, out, err = aviary("roll", "--binary", bad, "--timeout", 3)
     assert code == 1 and "with its old settings" in err and "Type: aviary apply --abandon" in err, err
     # The message shows only what the new binary printed, not an older line of the log.
-    assert f"{bad} runs: it has said nothing" in err or f"{bad} exited with status 1: no server" in err, err
+    assert f"{bad} runs: it has said nothing" in err or f"{bad} ended with exit status 1: no server" in err, err
     aviary.do("wait", "--for", "ready")
     after = aviary.servers()
     assert len([number for number in before if before[number]["pid"] != after[number]["pid"]]) == 1
@@ -224,7 +224,7 @@ def test_apply_abandon_gives_up_a_change_and_restarts_no_server(aviary):
     aviary.do("up", "--detach")
     assert "nothing to give up" in aviary.do("apply", "--abandon")
     code, _, err = aviary("roll", 1, "--binary", "/bin/cat", "--timeout", 5)
-    assert code == 1 and "/bin/cat exited with status 1: /bin/cat: server: No such file" in err and "aviary apply --abandon" in err, err
+    assert code == 1 and "/bin/cat ended with exit status 1: /bin/cat: server: No such file" in err and "aviary apply --abandon" in err, err
     aviary.do("wait")
     assert "'aviary apply --abandon' gives it up" in aviary("status")[2]
     assert "restart server 1 with /bin/cat" in aviary.do("plan", code=2)

@@ -142,7 +142,7 @@ def test_roll_stops_if_the_command_fails_does_nothing_or_does_not_end(tmp_path, 
         return err
     # This command ends at once, but on a busy machine it may begin late.
     failed = refuse(60, 'echo "it is $AVIARY_ID"; echo "cannot" >&2; exit 7')
-    assert "exit status 7" in failed and "\n  it is 1\n  cannot\n" in failed
+    assert "exited with status 7" in failed and "\n  it is 1\n  cannot\n" in failed
     # The command `true` restarts no server.
     assert "still answers as before" in refuse(8, "true", "2", "3")
     mark = f"sleep {100 + os.getpid() % 1000}.5"

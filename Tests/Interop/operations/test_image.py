@@ -9,6 +9,7 @@ import time
 import types
 
 import pytest
+from kazoo.exceptions import QuotaExceededError
 
 from conformance import zkwire as w
 from harness import apache_image, engine as engines, places
@@ -127,12 +128,12 @@ def test_server_closes_slow_readers_before_container_memory_runs_out(engine, kaz
         client.set("/big", b"still here")
     with urllib.request.urlopen(f"http://{address}:7000/metrics", timeout=20) as answer:
         assert f'jvm_memory_bytes_max{{area="heap"}} {limit}.0' in answer.read().decode()
-    # The server does not limit the memory of the tree. It logs a warning before the memory is full.
-    for number in range(100):
-        client.create(f"/big{number}", bytes([number]) * 1_000_000)
-        if "of memory are used" in server.log:
-            break
-    eventually(lambda: re.search(r"WARN .* of 128 MB of memory are used", server.log), 20, "the warning about memory")
+    # The server finds the container's limit without a setting.
+    with pytest.raises(QuotaExceededError):
+        for number in range(128):
+            client.create(f"/big{number}", bytes([number]) * 1_000_000)
+    assert number > 40 and server.inspect()["State"]["Running"]
+    client.delete("/big0")
 
 
 def test_server_without_an_id_names_the_variable_to_set(engine):
