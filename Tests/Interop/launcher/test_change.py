@@ -220,7 +220,9 @@ def test_verbs_act_on_the_server_that_a_wrapper_script_starts(aviary):
         assert not os.path.exists(f"/proc/{server['pid']}/fd/9"), server
 
 
-def test_apply_abandon_gives_up_a_change_and_restarts_no_server(aviary):
+def test_apply_abandon_gives_up_a_change_and_restarts_no_server(aviary, tmp_path, monkeypatch):
+    # cat must find nothing with the name "server".
+    monkeypatch.chdir(tmp_path)
     aviary.do("up", "--detach")
     assert "nothing to give up" in aviary.do("apply", "--abandon")
     code, _, err = aviary("roll", 1, "--binary", "/bin/cat", "--timeout", 5)
