@@ -10,3 +10,9 @@ import Testing
         #expect(reports.contains { $0.counts[event] != nil }, "\(event)")
     }
 }
+
+@Test func `two short pauses that overlap are a reason to replace the leader`() {
+    let report = SimulationRun(.moves, seed: 7415).report()
+    #expect(report.failure == nil)
+    #expect(report.counts["silent leader replaced"] != nil)
+}

@@ -93,7 +93,6 @@ extension EnsembleSimulation {
         let pause = random.number(5000...longest)
         // Others notice the pause of a leader most.
         let paused = random.chance(1, in: 2) ? random.pick(leaders) ?? host : host
-        servers[paused].stoppedUntil = now + pause
         stands(paused, for: pause)
     }
 

@@ -13,11 +13,17 @@ extension EnsembleSimulation {
     /// runs without heartbeats.
     var leaderTimeout: Int64 { [0, 100, 300, 300][Int(seed / 3 % 4)] }
 
-    /// Remembers that a process stands still for `pause` microseconds.
+    /// Stops a process for `pause` microseconds.
     ///
-    /// Clocks may run a tenth too fast, and messages take time.
+    /// Pauses that overlap are one silence. Clocks may run a tenth too fast, and messages
+    /// take time.
     func stands(_ host: Int, for pause: Int64) {
-        if pause > leaderTimeout * 700 { servers[host].excusedUntil = now + pause + Self.aftermath }
+        let end = now + pause
+        if servers[host].stoppedUntil < now { servers[host].stoppedSince = now }
+        servers[host].stoppedUntil = end
+        if end - servers[host].stoppedSince > leaderTimeout * 700 {
+            servers[host].excusedUntil = end + Self.aftermath
+        }
     }
 
     /// Handles a line of a server's log.

@@ -50,9 +50,7 @@ extension EnsembleSimulation {
         guard !isCalm else { return }
         switch step {
         case .quiet: quietUntil = now + 2_500_000
-        case .frozen:
-            servers[host].stoppedUntil = now + 1_000_000
-            stands(host, for: 1_000_000)
+        case .frozen: stands(host, for: 1_000_000)
         case .back:
             guard servers[host].replica != nil else { return healNetwork() }
             // It starts like a server of Apache ZooKeeper: with a snapshot of all logged

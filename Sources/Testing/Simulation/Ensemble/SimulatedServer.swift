@@ -54,6 +54,8 @@ final class SimulatedServer {
     var doom: Int?
     /// The process is stopped until this time; events wait for it.
     var stoppedUntil: Int64 = 0
+    /// When the process last ran before that.
+    var stoppedSince: Int64 = 0
     /// Until this time the other servers may have missed a heartbeat, because the process stood
     /// still for long.
     var excusedUntil: Int64 = 0
