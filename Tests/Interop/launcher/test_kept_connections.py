@@ -45,6 +45,11 @@ def test_nor_with_tls(threads, launcher, tmp_path):
     with BusyClients(addresses, each=3, tls=context) as busy:
         for _ in range(6):
             assert (move(launcher)["droppedConnections"], busy.take_dropped()) == (0, [])
+        leader = launcher.leader()
+        launcher.do("kill", leader)
+        assert launcher.leader() != leader
+        launcher.do("start", leader)
+        assert set(busy.take_dropped()) == {addresses[leader - 1]}
 
 
 def test_the_key_turns_it_off(launcher):
@@ -101,3 +106,18 @@ def test_without_a_new_leader_the_clients_are_let_go(ensemble):
     with pytest.raises(zkwire.Disconnected):
         session.call(zkwire.SYNC, zkwire.Out().string("/").bytes())
     eventually(lambda: "Client connections closed, because there is no new leader yet: 1" in last.log, 20)
+
+
+def test_a_server_that_has_missed_a_leader_closes_its_connections(ensemble):
+    """That leader may have moved a session without a trace in the log."""
+    sleeper, other = ensemble.followers()
+    restarted, session = ensemble.leader(), sleeper.session(timeout_ms=40000, io_timeout=60)
+    sleeper.pause()
+    for _ in range(2):
+        restarted.kill()
+        eventually(lambda: "Mode:" not in other.word("srvr"), 60, "the loss of the quorum")
+        restarted.start().wait_serving()
+        other.wait_serving()
+    sleeper.resume()
+    with pytest.raises(zkwire.Disconnected):
+        session.call(zkwire.SYNC, zkwire.Out().string("/").bytes())
