@@ -3,7 +3,7 @@
 /// The simulator must detect each of them.
 ///
 /// Most of these bugs were found in other implementations. Only builds with the setting `MUTANTS`
-/// contain them: debug builds, which the tests use, and the build of `make mutants`. There a mutant
+/// contain them: debug builds other than `make quick`, and that of `make mutants`. There a mutant
 /// is on only in the task that has set `current`. In all other builds `isOn` is a constant `false`,
 /// and the optimizer removes the bug. Documentation/Internals/MUTANTS.md says which check detects which
 /// mutant.

@@ -14,12 +14,6 @@ package struct AviaryCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "aviary",
         abstract: "A whole ZooKeeper ensemble in one binary.",
-        discussion: """
-            Examples:
-              aviary up --detach             start three servers; 'aviary down' stops them
-              aviary cli create /hello you   write a znode
-              aviary test -- pytest          give your tests servers of their own
-            """,
         version: AviaryVersion.number,
         subcommands: [
             EntrypointCommand.self, HostServiceCommand.self, CommandGuard.self,
@@ -72,6 +66,14 @@ package struct AviaryCommand: AsyncParsableCommand {
                 name: "For the shell",
                 subcommands: [CompletionCommand.self, ManualCommand.self, VersionCommand.self]),
         ])
+
+    /// The end of the help, which stays on the screen.
+    static let examples = """
+        EXAMPLES:
+          aviary up --detach             start three servers; 'aviary down' stops them
+          aviary cli create /hello you   write a znode
+          aviary test -- pytest          give your tests servers of their own
+        """
 
     /// Creates the command with default values; ArgumentParser then fills them in.
     package init() {}
@@ -155,7 +157,9 @@ package struct AviaryCommand: AsyncParsableCommand {
             }
         } catch {
             InterruptedEnd.perform()
-            let (text, code) = (fullMessage(for: error), exitCode(for: error))
+            var text = fullMessage(for: error)
+            let code = exitCode(for: error)
+            if text.hasPrefix("OVERVIEW: \(configuration.abstract)") { text += "\n\n\(examples)" }
             if !text.isEmpty {
                 code == .success ? Program.show(Program.wrapped(text)) : Program.note(text)
             }

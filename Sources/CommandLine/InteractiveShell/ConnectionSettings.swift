@@ -68,7 +68,7 @@ struct ConnectionSettings {
         of path: String, in fileSystem: any FileSystem
     ) throws(ConfigurationProblem) -> String {
         do throws(StorageError) {
-            guard let bytes = try AtomicFile.read(path, in: fileSystem) else {
+            guard let bytes = try NamedFile.read(path, in: fileSystem) else {
                 throw StorageError(.notFound, "there is no such file", path: path)
             }
             return FileText.decode(bytes)

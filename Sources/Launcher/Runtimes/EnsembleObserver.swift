@@ -119,6 +119,8 @@ extension EnsembleObserver {
         mutating func adopt(_ member: Member) {
             place = ProbeAddress(member)
             if let host = files?.host.clientHost { place.host = host }
+            // A server that listens at all addresses still answers at another one.
+            if let files, files.lostAddress != nil { place.host = files.clientHost }
         }
 
         func observed(pid: Int32?) -> ObservedServer {

@@ -11,7 +11,9 @@ extension HostedRuntime: ChangeAdvice {
     var status: Message { "\(run: .status)" }
     var loginAdvice: Message { RefusedLogin.advice }
     var leftover: Message { store.leftover }
-    var whyUnknown: Message? { try? ensemble().status().whyUnknown }
+    var whyUnknown: Message? {
+        folder.lostAddress?.message ?? (try? ensemble().status().whyUnknown)
+    }
 
     func missing(_ id: ServerID, _ limit: String) -> LauncherError {
         let what = "server \(id) is not up to date \(limit)"

@@ -76,7 +76,7 @@ extension SpecReader {
             }
             backup[keyPath: path] = text
             if name == "folder" {
-                if !text.hasPrefix("/") { note("the backup's folder must begin with /", at: node) }
+                backup.folder = folder(node, "the backup's folder", isHere: true)
             } else if name == "command" {
                 if text.allSatisfy(\.isWhitespace) { note("command must not be empty", at: node) }
             } else if BackupSpec.milliseconds(text) ?? 0 < 1000 {

@@ -10,7 +10,7 @@ package enum CredentialFile {
         let form = "--credential takes a file whose first line is user:password"
         let found: [UInt8]?
         do throws(StorageError) {
-            found = try AtomicFile.read(credential, in: POSIXFileSystem())
+            found = try NamedFile.read(credential)
         } catch {
             throw LauncherError(
                 .wrong,

@@ -107,15 +107,14 @@ package enum EnsembleSchema {
             "backup": {
               "description": "The backup that the supervisor keeps running: a folder, or the long form.",
               "oneOf": [
-                {"type": "string", "pattern": "^/"},
+                {"type": "string"},
                 {
                   "type": "object",
                   "additionalProperties": false,
                   "properties": {
                     "folder": {
                       "type": "string",
-                      "description": "On the machine of the launcher.",
-                      "pattern": "^/"
+                      "description": "On the machine of the launcher."
                     },
                     "command": {"type": "string", "description": "Reads the backup as a tar stream."},
                     "keep": {

@@ -21,9 +21,9 @@ package enum SpecParser {
     /// Returns the problems in the order of the file, and the spec if none of them is an error.
     ///
     /// `file` is the name of the file in messages. `defaultName` is the ensemble's name if the text
-    /// has none.
+    /// has none. Without `folders`, all folders in the spec must be absolute.
     package static func parse(
-        _ text: String, file: String, defaultName: String
+        _ text: String, file: String, defaultName: String, folders: SpecFolders? = nil
     ) -> (spec: EnsembleSpec?, problems: [SpecProblem]) {
         let text = TextFile.withoutMark(text)
         let mistakes = SpecMistakes(text, file: file)
@@ -38,6 +38,7 @@ package enum SpecParser {
             )
         }
         var reader = SpecReader()
+        reader.folders = folders
         let fields = reader.fields(root, of: "the spec", known: keys)
         _ = reader.integer(fields["version"], "version", in: 1...1)
         let named = reader.text(fields["ensemble"], "ensemble") ?? defaultName
@@ -54,9 +55,7 @@ package enum SpecParser {
         let config = reader.config(fields["config"])
         var servers: [ServerSpec] = []
         if let node = fields["servers"] {
-            servers = reader.servers(
-                node, config: config, isOneMachine: runtime == .docker,
-                isForeign: runtime == .external)
+            servers = reader.servers(node, config: config, runtime: runtime)
         } else if case .mapping = root.content {
             reader.note("servers is missing. Add a line such as: servers: 3", at: root)
         }
@@ -85,6 +84,13 @@ package enum SpecParser {
         (spec.tls, spec.applications) = (tls, applications)
         if case .scalar = fields["servers"]?.content { spec.isCount = true }
         return (spec, problems)
+    }
+
+    /// Whether a spec has the key `ensemble`.
+    package static func namesEnsemble(_ text: String) -> Bool {
+        let root = try? YAMLParser.parse(TextFile.withoutMark(text))
+        guard case .mapping(let entries)? = root?.content else { return false }
+        return entries.contains { $0.key == "ensemble" }
     }
 
     /// Whether the text is a valid name for an ensemble, which is also the name of its folder.

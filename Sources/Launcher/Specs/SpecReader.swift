@@ -8,6 +8,8 @@ package struct SpecReader {
     package var problems: [SpecProblem] = []
     /// The first port of the ensemble, if the spec sets it.
     package var portBase: Int?
+    /// Where relative paths start; nil if all paths must be absolute.
+    var folders: SpecFolders?
 
     package mutating func note(
         _ message: String, at node: YAMLNode, severity: SpecProblem.Severity = .error
@@ -45,7 +47,8 @@ package struct SpecReader {
                     SpecProblem(
                         severity: .error,
                         message: "unknown key \(entry.key) in \(what)"
-                            + Self.hint(entry.key, known),
+                            + (GuessedKeys.advice(for: entry.key, in: what).map { "; \($0)" }
+                                ?? Self.hint(entry.key, known)),
                         line: entry.line, column: entry.column))
             }
         }
@@ -140,7 +143,7 @@ package struct SpecReader {
     /// Returns the place in a spec for a key of zoo.cfg; nil if the key belongs into `config`.
     ///
     /// Other members and the launcher know such a value only from its place in the spec.
-    private static func place(of key: String) -> String? {
+    static func place(of key: String) -> String? {
         switch key {
         case "dataDir", "dataLogDir": key
         case "clientPort": "ports: {client: PORT}"

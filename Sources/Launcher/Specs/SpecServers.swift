@@ -24,8 +24,9 @@ extension ServerDraft {
 extension SpecReader {
     /// Reads the servers from a number or a list, and returns them in ascending order of ids.
     package mutating func servers(
-        _ node: YAMLNode, config: [ConfigEntry], isOneMachine: Bool, isForeign: Bool
+        _ node: YAMLNode, config: [ConfigEntry], runtime: RuntimeKind
     ) -> [ServerSpec] {
+        let isOneMachine = runtime == .docker
         guard case .sequence(let items) = node.content else {
             guard let count = integer(node, "servers, if it is not a list,", in: 0...255) else {
                 return []
@@ -44,7 +45,7 @@ extension SpecReader {
         var ids: [ServerID] = []
         var drafts: [ServerDraft] = []
         for item in items {
-            guard let draft = draft(item, config: config, isForeign: isForeign) else { continue }
+            guard let draft = draft(item, config: config, runtime: runtime) else { continue }
             let id = ServerID(Int64(draft.server.id))
             let types = (config + draft.server.config).last { $0.key == "extendedTypesEnabled" }
             let refusal = ServerID.refusal(
@@ -62,7 +63,7 @@ extension SpecReader {
         givePorts(&drafts, config: config, isOneMachine: isOneMachine)
         checkPorts(drafts, isOneMachine: isOneMachine)
         // With `runtime: external` the real directories are unknown, so they are not checked.
-        if !isForeign { checkDirectories(drafts, isOneMachine: isOneMachine) }
+        if runtime != .external { checkDirectories(drafts, isOneMachine: isOneMachine) }
         checkGroups(drafts)
         // After a mistake the list can be incomplete, so its number of voters means nothing.
         if problems.count == before { checkParticipants(drafts.map(\.server), at: node) }
@@ -70,7 +71,7 @@ extension SpecReader {
     }
 
     private mutating func draft(
-        _ node: YAMLNode, config common: [ConfigEntry], isForeign: Bool
+        _ node: YAMLNode, config common: [ConfigEntry], runtime: RuntimeKind
     ) -> ServerDraft? {
         let fields = fields(node, of: "a server", known: SpecParser.serverKeys)
         if fields["id"] == nil, case .mapping = node.content {
@@ -79,7 +80,7 @@ extension SpecReader {
         let id = integer(fields["id"], "id", in: 0...Int.max, wanted: "a number, 0 or more")
         let host = word(fields["host"], "host") ?? "localhost"
         let clientHost = word(fields["clientHost"], "clientHost")
-        if !isForeign, let node = fields["clientHost"] {
+        if runtime != .external, let node = fields["clientHost"] {
             note(
                 "clientHost is only for runtime: external. To choose the client address of this server, "
                     + "use listen", at: node)
@@ -103,8 +104,9 @@ extension SpecReader {
                     wanted: isClosed ? closing : nil)
             }
         }
-        let dataDir = directory(fields["dataDir"], "dataDir")
-        let dataLogDir = directory(fields["dataLogDir"], "dataLogDir")
+        let isHere = [.process, .docker].contains(runtime)
+        let dataDir = folder(fields["dataDir"], "dataDir", isHere: isHere)
+        let dataLogDir = folder(fields["dataLogDir"], "dataLogDir", isHere: isHere)
         let group = integer(fields["group"], "group", in: 0...Int(Int32.max))
         let weight = integer(fields["weight"], "weight", in: 0...1_000_000)
         let config = config(fields["config"], common: common)
@@ -119,16 +121,6 @@ extension SpecReader {
         server.priority = integer(fields["priority"], "priority", in: 0...1000)
         return ServerDraft(
             server: server, node: fields["id"] ?? node, ports: portNodes, chosen: chosen)
-    }
-
-    /// Reads an absolute path, which does not depend on the working directory of a server.
-    private mutating func directory(_ node: YAMLNode?, _ key: String) -> String? {
-        guard let node, let path = text(node, key) else { return nil }
-        guard path.hasPrefix("/") else {
-            note("\(key) must begin with /", at: node)
-            return nil
-        }
-        return path
     }
 
     /// Reports directories that two servers of one host share: both would write the same log.

@@ -117,7 +117,7 @@ package struct BackupSource: Sendable {
     }
 
     static func text(_ path: String) throws -> String {
-        guard let bytes = try AtomicFile.read(path, in: POSIXFileSystem()) else {
+        guard let bytes = try NamedFile.read(path) else {
             throw LauncherError(.wrong, "\(path): there is no such file")
         }
         return FileText.decode(bytes)

@@ -4,6 +4,8 @@ import Backups
 import Ensembles
 import Formats
 import Messages
+import ServerHosts
+package import Specs
 
 /// What this machine knows of the backups of an ensemble.
 package enum BackupFact: Equatable, Sendable {
@@ -72,6 +74,21 @@ extension Doctor {
         return findings + [
             failedTrial(
                 reason, remedy: "write a new folder for the backup into the spec, then: \(apply)")
+        ]
+    }
+
+    /// Returns a finding if this user cannot make or write the backup's folder.
+    package static func backupFolder(of spec: EnsembleSpec) -> [Finding] {
+        guard let path = spec.backup?.folder,
+            !MachineProbe.inspect(path, isToBeMade: true, measuresSpeed: false).isWritable
+        else { return [] }
+        return [
+            Finding(
+                "directory-read-only", .error,
+                "you may not write \(path), so there is no backup",
+                remedy:
+                    "sudo install -d -o \"$(id -un)\" \(ShellWord.quoted(path))   # or name another "
+                    ++ "folder in the spec, such as ~/backup")
         ]
     }
 

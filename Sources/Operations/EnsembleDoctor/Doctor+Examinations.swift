@@ -21,7 +21,11 @@ extension Doctor {
         }
         if backup == nil { facts.findBackups(of: ensemble.folder, in: home) }
         facts.readCertificates(of: ensemble)
-        return automaticTLS(of: ensemble) + shadowedPorts(of: ensemble) + examine(facts)
+        let lost = ensemble.folder.lostAddress.map {
+            [Finding("address-lost", .error, $0.text, remedy: $0.remedy)]
+        }
+        let first = (lost ?? []) + automaticTLS(of: ensemble) + shadowedPorts(of: ensemble)
+        return first + examine(facts)
             + supervision(of: ensemble) + leftovers(of: ensemble.folder)
             + unsavedRecord(of: ensemble.folder) + access(of: ensemble, facts) + (backup ?? [])
     }
@@ -51,7 +55,7 @@ extension Doctor {
         var visit = SpecVisit(spec, file: file, home: home, binary: binary)
         var facts = try await visit.facts()
         facts.readCertificates(of: spec)
-        return examine(facts) + zones(of: spec) + unknownSpares(of: spec)
+        return examine(facts) + zones(of: spec) + unknownSpares(of: spec) + backupFolder(of: spec)
     }
 
     /// Returns the warnings about the certificates of servers on this machine, and whether one between

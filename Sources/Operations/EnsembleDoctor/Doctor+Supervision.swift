@@ -30,6 +30,11 @@ extension Doctor {
                     "no supervisor runs, although the spec has work for one",
                     remedy: "\(run: .supervise, "--detach")"))
         }
+        if let (text, remedy) = state.lostProgram {
+            findings.append(
+                Finding(
+                    "program-missing", .error, "the supervisor runs, but \(text)", remedy: remedy))
+        }
         if ensemble.spec.repair != nil, let reason = state.repairFailure {
             findings.append(
                 Finding(

@@ -9,14 +9,16 @@ import SystemCalls
 
 extension EnsembleImport {
     /// Makes a spec from zoo.cfg files, or from directories that contain one each.
+    ///
+    /// Without `needsIDs`, a `myid` that this user may not read counts as missing.
     package static func configurations(
-        _ paths: [String], name: String
+        _ paths: [String], name: String, needsIDs: Bool = true
     ) throws -> EnsembleImport {
         var files: [ConfigurationFile] = []
         var notes: [Message] = []
         for path in paths {
             let reader = ConfigurationReader(try file(at: path))
-            files.append(try reader.read(&notes))
+            files.append(try reader.read(&notes, needsID: needsIDs))
         }
         var result = try ConfigurationImport.run(name: name, files: files)
         result.notes = notes + result.notes
@@ -24,6 +26,7 @@ extension EnsembleImport {
     }
 
     private static func file(at path: String) throws -> String {
+        if path == "-" { return path }
         let fileSystem = POSIXFileSystem()
         guard try fileSystem.exists(path) else {
             throw LauncherError(
@@ -52,7 +55,7 @@ private struct ConfigurationReader {
         path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     }
 
-    func read(_ notes: inout [Message]) throws -> ConfigurationFile {
+    func read(_ notes: inout [Message], needsID: Bool) throws -> ConfigurationFile {
         guard let text = try text(of: path) else {
             throw LauncherError(.wrong, "\(path) cannot be read: 'ls -l \(path)' shows why")
         }
@@ -69,7 +72,9 @@ private struct ConfigurationReader {
         if let dynamic = configuration.dynamicConfigFile {
             file.membership = try membership(in: dynamic)
         }
-        file.id = try id(configuration.dataDirectory)
+        do throws(StorageError) { file.id = try id(configuration.dataDirectory) } catch {
+            if needsID || error.code != .permission { throw error }
+        }
         // The last entry counts, and zoo.cfg takes precedence.
         file.configuration.entries.insert(contentsOf: loginSettings(&notes), at: 0)
         return file
@@ -127,6 +132,6 @@ private struct ConfigurationReader {
     }
 
     private func text(of path: String) throws(StorageError) -> String? {
-        try AtomicFile.read(path, in: fileSystem, sizeMax: 1 << 20).map { FileText.decode($0) }
+        try NamedFile.read(path, in: fileSystem, sizeMax: 1 << 20).map { FileText.decode($0) }
     }
 }

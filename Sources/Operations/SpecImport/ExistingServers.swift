@@ -51,7 +51,7 @@ package struct ExistingServers {
     package func imported(as name: String) async throws -> EnsembleImport {
         guard isLive else {
             return try EnsembleImport.configurations(
-                sources.map { Files.absolute($0) }, name: name)
+                sources.map { $0 == "-" ? $0 : Files.absolute($0) }, name: name)
         }
         return try await EnsembleImport.live(
             ConnectString(servers: try addresses()).description, name: name,

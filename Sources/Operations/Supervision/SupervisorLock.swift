@@ -9,7 +9,7 @@ final class SupervisorLock {
     private let path: String
 
     /// Takes the lock; nil if another supervisor has it.
-    init?(_ folder: EnsembleFolder, isBackground: Bool) {
+    init?(_ folder: EnsembleFolder, isBackground: Bool, program: String) {
         let path = folder.supervisorLockPath
         guard let descriptor = try? Descriptor.open(path, [.readWrite, .create], mode: 0o600) else {
             return nil
@@ -19,7 +19,7 @@ final class SupervisorLock {
             return nil
         }
         Descriptor.overwrite(
-            descriptor, with: "\(OwnProcess.id)\(isBackground ? " background" : "")\n")
+            descriptor, with: "\(OwnProcess.id)\(isBackground ? " background" : "")\n\(program)\n")
         (self.descriptor, self.path) = (descriptor, path)
     }
 
@@ -48,15 +48,27 @@ extension EnsembleFolder {
         return words.first.flatMap { Int32($0) }.map { ($0, words.count > 1) }
     }
 
+    /// The program of the active supervisor, if it was deleted: then it cannot start a server.
+    ///
+    /// A supervisor of an earlier release does not write its path. Linux shows it.
+    package var lostProgramOfSupervisor: String? {
+        guard let pid = supervisor?.pid else { return nil }
+        let lines = ((try? LauncherFile.text(supervisorLockPath)) ?? "").split(separator: "\n")
+        let linked = Files.target(ofLink: "/proc/\(pid)/exe")?.replacing(" (deleted)", with: "")
+        let program = lines.dropFirst().first.map(String.init) ?? linked
+        return program.flatMap { FileStatus($0) == nil ? $0 : nil }
+    }
+
     /// The options by which another process finds this ensemble.
     package var options: [String] {
         let home = path.dropLast(name.count + 1)
         return ["--ensemble", name, "--dir", home.isEmpty ? "/" : String(home)]
     }
 
-    /// Starts a supervisor in the background, unless one runs; returns its process id.
+    /// Starts a supervisor in the background, unless one runs that has its program; returns its process id.
     @discardableResult
     package func startSupervisor(binary: String) throws -> Int32 {
+        if lostProgramOfSupervisor != nil { stopSupervisor() }
         if let supervisor { return supervisor.pid }
         do throws(SystemError) {
             let log = try Descriptor.open(

@@ -52,7 +52,9 @@ package final class SupervisorRun {
 
     package func pass() async -> PassResult {
         guard !ensemble.folder.isGone, lock?.isValid ?? true else { return .removed }
-        lock = lock ?? SupervisorLock(ensemble.folder, isBackground: isBackground)
+        lock =
+            lock
+            ?? SupervisorLock(ensemble.folder, isBackground: isBackground, program: ensemble.binary)
         guard lock != nil else {
             return servers.instances()?.values.allSatisfy { $0 == .stopped } == true
                 ? .allStopped : .standby

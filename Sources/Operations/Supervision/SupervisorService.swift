@@ -87,9 +87,12 @@ package struct SupervisorService {
                     as Message)
         }
         guard OwnProcess.user == 0 else {
+            // The search path of sudo has no virtual environment, and no folder of a build.
+            let isFound = ["/usr/bin/aviary", "/usr/local/bin/aviary"].contains(binary)
+            let words =
+                [isFound ? "aviary" : ShellWord.quoted(binary), "supervise", option] + options
             throw LauncherError(
-                "only root may change services. Type: sudo \(Remedy(.supervise, [option] + options))"
-                    as Message)
+                "only root may change services. Type: sudo \(words.joined(separator: " "))")
         }
     }
 

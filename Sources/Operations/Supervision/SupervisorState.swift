@@ -14,11 +14,17 @@ package struct SupervisorState: Sendable {
     /// The time and the text of the last event.
     private let last: JSONValue?
     package let repairFailure: String?
+    /// Why the supervisor can start no server, and the command that mends it.
+    package let lostProgram: (text: String, remedy: Message)?
 
     package init(_ folder: EnsembleFolder) {
         (pid, elsewhere) = (folder.supervisor?.pid, folder.supervisorElsewhere)
         last = LauncherFile.firstLine(folder.eventPath).flatMap { JSONValue(parsing: $0) }
         repairFailure = folder.repairLedger.failure
+        let option = folder.supervisor?.isBackground == true ? "--detach" : "--install"
+        lostProgram = folder.lostProgramOfSupervisor.map {
+            ("its program \($0) is gone, so it cannot start a server", "\(run: .supervise, option)")
+        }
     }
 
     package var json: JSONValue {
@@ -43,7 +49,8 @@ package struct SupervisorState: Sendable {
             ("Repairs have stopped: \($0)" as Message).followed(
                 by: "To allow them again: \(run: .supervise, "--clear")")
         }
-        return [other ?? state, event, failure].compactMap { $0 }
+        let lost = lostProgram.map { "But \($0.text). To mend that: \($0.remedy)" as Message }
+        return [other ?? state, lost, event, failure].compactMap { $0 }
     }
 
     /// The present time, as ISO 8601.

@@ -111,10 +111,10 @@ package final class EnsembleTakeover {
     /// Returns the steps of a roll, which `make` plans, and why servers cannot be replaced.
     ///
     /// All hosts are asked first, so that no server stops before all can be replaced. Unless
-    /// `isOnlyPlanned`, an obstacle is thrown.
+    /// `isOnlyPlanned`, an obstacle is thrown, and the notes of the hosts are told at once.
     package func plan(
         _ roll: ExternalRoll, isOnlyPlanned: Bool, _ make: () async throws -> ChangePlan?
-    ) async throws -> (plan: ChangePlan, obstacle: LauncherError?) {
+    ) async throws -> (plan: ChangePlan, notes: [String], obstacle: LauncherError?) {
         let silence = LauncherError(
             .unreachable,
             "\(roll.spec.name) has no leader, or its servers do not answer to srvr: add it to their "
@@ -129,11 +129,11 @@ package final class EnsembleTakeover {
                 """)
         }
         let before = roll.left
-        guard let (lines, obstacle) = try hosts?.survey(roll) else { return (plan, nil) }
-        for line in lines { note(Message(line)) }
+        guard let (lines, obstacle) = try hosts?.survey(roll) else { return (plan, [], nil) }
+        for line in lines where !isOnlyPlanned { note(Message(line)) }
         if let obstacle, !isOnlyPlanned { throw obstacle }
         guard let latest = roll.left == before ? plan : try await make() else { throw silence }
-        return (latest, obstacle)
+        return (latest, lines, obstacle)
     }
 
     private func roll(_ spec: EnsembleSpec, doors: [Int: ProbeAddress]) throws -> ExternalRoll {

@@ -125,11 +125,11 @@ enum TLSFiles {
         var password = store.password
         do throws(StorageError) {
             if let place = store.passwordPath {
-                let text = try AtomicFile.read(place, in: fileSystem) ?? []
+                let text = try NamedFile.read(place, in: fileSystem) ?? []
                 password = FileText.decode(text)
                 while password.last?.isNewline ?? false { password.removeLast() }
             }
-            guard let bytes = try AtomicFile.read(path, in: fileSystem, sizeMax: sizeMax + 1)
+            guard let bytes = try NamedFile.read(path, in: fileSystem, sizeMax: sizeMax + 1)
             else { throw StorageError(.notFound, "does not exist", path: path) }
             guard bytes.count <= sizeMax else {
                 throw StorageError(.refused, "is larger than \(sizeMax >> 20) MiB", path: path)

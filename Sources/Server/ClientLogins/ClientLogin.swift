@@ -46,7 +46,7 @@ package enum ClientLogin {
         of path: String, in fileSystem: any FileSystem
     ) throws(ConfigurationProblem) -> [UInt8] {
         do throws(StorageError) {
-            guard let bytes = try AtomicFile.read(path, in: fileSystem) else {
+            guard let bytes = try NamedFile.read(path, in: fileSystem) else {
                 throw StorageError(.notFound, "there is no such file", path: path)
             }
             return bytes

@@ -42,7 +42,7 @@ package struct ClientSecurity: Sendable {
 
     /// Reads a properties file as Java clients have it, and the files that it names.
     package init(file: String, in fileSystem: any FileSystem) throws {
-        guard let bytes = try AtomicFile.read(file, in: fileSystem) else {
+        guard let bytes = try NamedFile.read(file, in: fileSystem) else {
             throw StorageError(.notFound, "does not exist", path: file)
         }
         let client = try ClientConfiguration(FileText.decode(bytes), file: file)

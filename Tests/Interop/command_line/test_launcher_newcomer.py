@@ -77,4 +77,4 @@ def test_commands_of_the_shell_point_to_cli(aviary: Launcher) -> None:  # noqa: 
         code, _, err = aviary(*command.split())
         assert code == 64 and f"Type: aviary cli {command}" in err, err
     aviary.do("ls", "--dir", aviary.folder)
-    assert "aviary up --detach" in aviary.do("--help")
+    assert "aviary up --detach" in "".join(aviary.do("--help").splitlines()[-5:])

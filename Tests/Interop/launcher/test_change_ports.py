@@ -72,7 +72,7 @@ def test_new_servers_avoid_ports_that_another_server_has_at_ipv6(aviary: Launche
         code, _, err = aviary("up", "--detach", "-n", 2, "--port", 24000)
         assert code == 0 and "Port 24000 is in use" in err, err
         aviary.do("scale", 3)
-        assert client_ports(aviary) == {24010, 24001, 24003}
+        assert client_ports(aviary) == {24010, 24011, 24012}
 
 
 def test_an_ensemble_is_told_of_another_server_at_its_port(aviary: Launcher) -> None:  # noqa: F811

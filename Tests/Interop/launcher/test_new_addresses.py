@@ -48,13 +48,32 @@ def test_a_stopped_ensemble_starts_at_a_new_address(key, machines, aviary, kazoo
         assert "serves clients" in aviary("up", spec, "--new-addresses")[2]
         aviary.do("down")
         run("ip", "address", "del", f"{old}/32", "dev", "lo")
-        follow_advice(aviary, spec)
+        # Another address for clients concerns no disk and no vote, so `up` takes it by itself.
+        follow_advice(aviary, spec) if key == "host" else aviary.do("up", spec, "--detach")
         aviary.do("roll")
         for address in aviary.addresses().split(","):
             client = kazoo(address)
             assert new in address and client.get("/kept")[0] == b"1" and old.encode() not in client.get("/zookeeper/config")[0]
     finally:
         run("ip", "address", "del", f"{new}/32", "dev", "lo")
+
+
+@pytest.mark.parametrize("running", [False, True])
+def test_a_laptop_gets_a_new_network(running, machines, aviary, kazoo):  # noqa: F811
+    old = machines.address(201)
+    run("ip", "address", "add", old, "dev", "lo")
+    aviary.do("up", "--detach", "--listen", old)
+    aviary.do("cli", "create", "/kept", "1")
+    if not running:
+        aviary.do("down")
+    run("ip", "address", "del", f"{old}/32", "dev", "lo")
+    for words in (["up", "--detach"], ["plan"], ["doctor"]):
+        code, out, err = aviary(*words)
+        assert code and f"{old}, which this machine no longer has" in out + err and "--listen 127.0.0.1" in out + err, out + err
+    aviary.do("up", "--detach", "--listen", "0.0.0.0")
+    aviary.do("scale", 5)
+    client = kazoo(aviary.addresses())
+    assert client.get("/kept")[0] == b"1" and old.encode() not in client.get("/zookeeper/config")[0]
 
 
 def test_a_copy_is_refused_beside_its_original(machines, launcher, tmp_path):

@@ -196,6 +196,11 @@ def test_the_heaviest_user_is_named(page):
     page.shows("Kinds of requests", "#traffic")
 
 
+def test_a_leader_that_does_not_answer_is_not_said_to_lead(page, mock):
+    mock.state = console_data.state([console_data.server(1, "follower"), console_data.unknown(2), console_data.unknown(3)], leader=2)
+    page.shows("The last known leader is server 2.", "#verdict-detail")
+
+
 def test_a_znode_is_found_by_opening_its_parents(page):
     page.click("Tree")
     page.shows("app", "#branches")
@@ -473,6 +478,10 @@ def test_real_servers_tell_the_page_who_fails(ensemble, aviary):
     page, _ = ensemble
     page.shows("All servers are up to date", "h1")
     assert len(page.all("#servers tbody tr")) == 3
+    page.click("Traffic")
+    # Only the page itself and the launcher's probes use the servers.
+    eventually(lambda: page.text("#culprit") in ("The ensemble is nearly idle", "Who uses the ensemble"), 60, "no blame", every=0.5)
+    page.window.back()
     assert aviary("kill", "3")[0] == 0
     page.shows("Server 3 does not answer", "h1")
     page.shows("No further server may fail", "#verdict-detail")

@@ -51,10 +51,11 @@ struct AttachCommand: ParsableCommand {
         try Program.run {
             let home = ensemble.place.home
             let isFile =
-                FileStatus(source) != nil || source.contains("/") || source.hasSuffix(".yaml")
+                FileStatus(source) != nil || source == "-" || source.contains("/")
+                || source.hasSuffix(".yaml")
             let spec = isFile && !isBackup ? try SpecFile.read(source) : nil
             let folder = try key.map { try attach(spec, key: $0) } ?? adopt(spec)
-            if spec != nil { try folder.rememberSpecFile(Files.absolute(source)) }
+            if spec != nil { try folder.rememberSpecFile(source) }
             CommandHints.concern(folder.name, in: home)
             let found = try EnsembleTarget.managed(folder).managed()
             output.show(
@@ -68,7 +69,7 @@ struct AttachCommand: ParsableCommand {
     }
 
     private func attach(_ spec: EnsembleSpec?, key file: String) throws -> EnsembleFolder {
-        guard let bytes = try AtomicFile.read(file, in: POSIXFileSystem(), sizeMax: 1 << 16) else {
+        guard let bytes = try NamedFile.read(file, sizeMax: 1 << 16) else {
             throw LauncherError(.wrong, "there is no file with the name after --key")
         }
         guard let key = RecoveryKey(FileText.decode(bytes)) else {

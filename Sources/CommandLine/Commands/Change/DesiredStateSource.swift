@@ -1,4 +1,5 @@
 import Configuration
+import EnsembleDoctor
 import Ensembles
 import Formats
 import Messages
@@ -72,7 +73,7 @@ struct DesiredStateSource {
         }
         let home = options.ensemble.place.home
         // Read any other file as a spec; the spec's reader reports the mistakes.
-        let bytes = try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 2 << 20)
+        let bytes = try? NamedFile.read(path, sizeMax: 2 << 20)
         let text = (bytes ?? nil).map { FileText.decode($0) }
         if let text, ChangePlanFile.isPlanFile(text) {
             guard let file = ChangePlanFile(text) else {
@@ -108,6 +109,8 @@ struct DesiredStateSource {
             let folder = try home.find(options.ensemble.name ?? spec.name, namedIn: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
+            if options.ensemble.name == nil { SpecFile.noteOtherProject(of: folder, than: path) }
+            Doctor.noteBackupFolder(of: spec)
             if isExclusive { try folder.correctLogin(from: spec) }
             let lock = try lock(folder)
             if isExclusive {
@@ -121,7 +124,7 @@ struct DesiredStateSource {
             if isExclusive { desired.noteCarriedAlong(folder) }
             self.init(desired.spec, in: folder, holding: lock)
             unrecordedLeaving = nil
-            specFile = Files.absolute(path)
+            specFile = NamedFile.isPassing(path) ? nil : Files.absolute(path)
             wayBack = desired.cost.wayBack
         }
     }
@@ -220,8 +223,9 @@ struct DesiredStateSource {
     var remedy: Message {
         switch ensemble {
         case .local(let folder):
-            "'\(run: .status)' shows which servers are missing, and "
-                ++ "'\(run: .up, "--ensemble", folder.name)' starts them"
+            folder.lostAddress?.message
+                ?? ("'\(run: .status)' shows which servers are missing, and "
+                    ++ "'\(run: .up, "--ensemble", folder.name)' starts them")
         case .external(_, let spec, _):
             "start a majority of its servers, and check the client addresses in the spec "
                 ++ "(host, clientHost, and the port client); '\(run: .status, spec)' shows which "
@@ -238,6 +242,15 @@ extension ChangeOptions {
 
     /// Returns `user:password` from the first line of a file.
     static func authentication(in path: String) throws -> String { try CredentialFile.read(path) }
+}
+
+extension Doctor {
+    /// Warns if the backup of a spec cannot write its folder.
+    static func noteBackupFolder(of spec: EnsembleSpec) {
+        for finding in backupFolder(of: spec) {
+            Program.note("warning: \(finding.text). Next: \(finding.remedy)" as Message)
+        }
+    }
 }
 
 extension DesiredState {

@@ -4,6 +4,7 @@ import Messages
 import Reconciler
 import Runtimes
 import ServerProbes
+import Storage
 import Takeover
 
 /// The subcommand `aviary takeover HOST:PORT,…|ZOO_CFG…|SPEC [--back] [--services | --switch COMMAND]`.
@@ -104,11 +105,14 @@ struct TakeoverCommand: AsyncParsableCommand {
                 settings.isOutageAccepted = options.acceptOutage
                 return try ChangeApplier(roll, authentication: authentication, settings)
             }
-            let (plan, obstacle) = try await takeover.plan(roll, isOnlyPlanned: isOnlyPlanned) {
+            let (plan, notes, obstacle) = try await takeover.plan(
+                roll, isOnlyPlanned: isOnlyPlanned
+            ) {
                 try await applier(ChangeSettings()).plan()
             }
             if isOnlyPlanned {
                 options.output.show(plan.json(ensemble: spec.name), plan.text(ensemble: spec.name))
+                for line in notes { Program.note(line) }
                 if let obstacle { throw obstacle }
                 if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
                 if !plan.entries.isEmpty { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
@@ -126,7 +130,8 @@ struct TakeoverCommand: AsyncParsableCommand {
 
     private var specFile: String? {
         guard sources.count == 1, let only = sources.first else { return nil }
-        return only.hasSuffix(".yaml") || only.hasSuffix(".yml") ? only : nil
+        let isSpec = only.hasSuffix(".yaml") || only.hasSuffix(".yml") || NamedFile.isPassing(only)
+        return isSpec ? only : nil
     }
 
     private var method: EnsembleTakeover.Method {

@@ -95,7 +95,7 @@ struct HealthCommand: ParsableCommand {
 
     private func security() throws -> ClientSecurity {
         guard let keysOf else { return .ofEnvironment }
-        guard let bytes = try AtomicFile.read(keysOf, in: POSIXFileSystem()) else {
+        guard let bytes = try NamedFile.read(keysOf) else {
             throw ValidationError("--keys-of: there is no file \(keysOf)")
         }
         let settings = ServerConfiguration.parse(FileText.decode(bytes), file: keysOf).configuration

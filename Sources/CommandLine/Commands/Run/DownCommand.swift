@@ -28,6 +28,11 @@ struct DownCommand: ParsableCommand {
     func run() throws {
         try Program.run {
             var found = try ensemble.find(name)
+            if purge, let file = name ?? ensemble.name, file != found.folder.name {
+                try SpecFile.refuseOtherProject(
+                    of: found.folder, than: file,
+                    anyway: Remedy(.down, ["--ensemble", found.folder.name, "--purge"]))
+            }
             if purge, ask { try confirm(found.folder.name) }
             let interruption = Interruption()
             found.announceLoss(found.servers.map(\.server.id))

@@ -142,6 +142,16 @@ extension EnsembleFolder {
         guard let spec = try load() else { return }
         if spec.supervise == false { stopSupervisor() }
         if !spec.isSupervised { removeHeartbeat(of: spec) }
+        if let lost = lostProgramOfSupervisor {
+            guard supervisor?.isBackground == true else {
+                return Program.note(
+                    "The supervisor's program \(lost) is gone. Give it this one: "
+                        ++ "\(run: .supervise, "--install")")
+            }
+            let pid = try startSupervisor(binary: Program.path)
+            Program.note(
+                "The supervisor's program \(lost) is gone. A new one runs (process \(pid)).")
+        }
         guard spec.isSupervised, supervisor == nil, supervisorElsewhere == nil,
             !ManagedEnsemble(checking: spec, in: self).isStopped
         else { return }

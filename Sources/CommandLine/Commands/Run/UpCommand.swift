@@ -98,6 +98,7 @@ struct UpCommand: AsyncParsableCommand {
             let wanted = try spec.map { try SpecFile.read($0) }
             let folder = try folder(wanted)
             CommandHints.concern(folder.name, in: ensemble.place.home)
+            try checkProject(of: folder)
             // Servers can serve although a host is lost, and then they need the supervisor most.
             defer { if detach, !interruption.hasCome { folder.noteOrAdjustSupervisor() } }
             let (chosen, started) = try folder.exclusivelyBeginning(for: "up") {
@@ -114,6 +115,7 @@ struct UpCommand: AsyncParsableCommand {
                 )
             }
             chosen.noteUnfinishedChange()
+            Doctor.noteBackupFolder(of: chosen.spec)
             for finding in Doctor.services(of: chosen) {
                 Program.note("\(finding.text). To change that, \(finding.remedy)" as Message)
             }
@@ -136,6 +138,17 @@ struct UpCommand: AsyncParsableCommand {
         }
     }
 
+    /// Refuses a spec that means another project's ensemble only because both files have one name.
+    private func checkProject(of folder: EnsembleFolder) throws {
+        guard let spec, ensemble.name == nil else { return }
+        if !SpecFile.namesEnsemble(spec) {
+            let words = [ShellWord.quoted(spec), "--ensemble", folder.name]
+            try SpecFile.refuseOtherProject(
+                of: folder, than: spec, anyway: Remedy(.up, words + (detach ? ["--detach"] : [])))
+        }
+        SpecFile.noteOtherProject(of: folder, than: spec)
+    }
+
     /// Makes the ensemble that was started last the current one.
     private func makeCurrent(_ name: String) throws {
         let home = ensemble.place.home
@@ -151,7 +164,6 @@ struct UpCommand: AsyncParsableCommand {
     ) throws -> (ManagedEnsemble, started: [Int]) {
         try changeAddresses(wanted, in: folder)
         var chosen = try choose(wanted, in: folder)
-        let wished = chosen.spec.servers
         if let taken = chosen.resumption?.taken, !taken.isEmpty {
             Program.note("starting with the changes of the spec: \(taken.text)")
         }
@@ -159,7 +171,12 @@ struct UpCommand: AsyncParsableCommand {
         defer { folder.noteNewRecord() }
         let started = try chosen.start()
         try CertificateKeeper(folder) { Program.note($0) }.renew()
-        if let spec { try folder.rememberSpecFile(Files.absolute(spec)) }
+        if let spec,
+            ensemble.name != nil
+                || folder.specOfOtherProject(than: spec).flatMap({ FileStatus($0) }) == nil
+        {
+            try folder.rememberSpecFile(spec)
+        }
         if chosen.spec.isOpenByDefault {
             let name = "--ensemble \(folder.name)"
             Program.note(
@@ -178,20 +195,7 @@ struct UpCommand: AsyncParsableCommand {
                     + "names the host \(open.host). For this machine "
                     + "alone, write localhost")
         }
-        for (old, new) in zip(wished, chosen.spec.servers)
-        where old.ports.client != new.ports.client {
-            Program.note(
-                "Port \(old.ports.client) is in use. Server \(new.id) uses port \(new.ports.client) from "
-                    + "now on.")
-        }
-        for (old, new) in zip(wished, chosen.spec.servers) {
-            guard let before = old.ports.secureClient, let after = new.ports.secureClient,
-                before != after
-            else { continue }
-            Program.note(
-                "Port \(before) is in use. Server \(new.id) uses port \(after) for TLS from now on."
-            )
-        }
+        for note in chosen.movedPorts { Program.note(note) }
         return (chosen, started)
     }
 
@@ -202,6 +206,14 @@ struct UpCommand: AsyncParsableCommand {
             )
         else { return }
         if newAddresses { return try change.perform() }
+        if let lost = change.replacedListenAddress {
+            Program.note(
+                "This machine no longer has the address \(lost), so the servers get the new one.")
+            return try change.perform()
+        }
+        if let lost = folder.lostAddress, change.keepsLostAddress {
+            throw LauncherError(lost.message)
+        }
         let words = (spec.map { [$0] } ?? []) + (listen.map { ["--listen", $0] } ?? [])
         try change.requireOldAddresses(or: words.map(ShellWord.quoted))
     }

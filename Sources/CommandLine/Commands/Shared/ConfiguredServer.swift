@@ -3,6 +3,7 @@ import ContainerImage
 import Ensembles
 import InteractiveShell
 import Kubernetes
+import Messages
 import ServerProbes
 import SpecImport
 import Specs
@@ -38,6 +39,25 @@ struct ConfiguredServer {
             FileStatus("/etc/systemd/system/multi-user.target.wants/zookeeper.service") != nil
         else { return nil }
         return ConfiguredServer(file: "/etc/zookeeper/conf/zoo.cfg")
+    }
+
+    /// The error of a command that needs the launcher's files and processes.
+    var refusal: LauncherError {
+        let need = "this command needs an ensemble that aviary has started"
+        guard address != nil else {
+            return LauncherError(
+                .unreachable,
+                "\(need), but systemd runs the server of this machine. For its log: journalctl --unit "
+                    + "zookeeper. To start or stop it: systemctl start zookeeper, systemctl stop zookeeper"
+            )
+        }
+        let members: Message =
+            Pod.current.map { "kubectl scale statefulset/\($0.set) --replicas N" }
+            ?? "\(run: .scale, "N"), or \(run: .cli, "reconfig", "-remove", "ID")"
+        return LauncherError(
+            .unreachable,
+            "\(need), but this server is a container. Its engine starts it, stops it and has its "
+                ++ "log. To change the members: \(members)")
     }
 
     /// The container's server; nil unless it requires TLS or a login.
@@ -82,7 +102,8 @@ struct ConfiguredServer {
         if let secure = access.membersAtTLSPorts {
             return EnsembleSpec(name: name, runtime: .external, config: [], servers: secure)
         }
-        var spec = try EnsembleImport.configurations([configuration], name: name).spec
+        var spec = try EnsembleImport.configurations([configuration], name: name, needsIDs: false)
+            .spec
         spec.runtime = .external
         return spec
     }
@@ -92,10 +113,9 @@ extension ConfiguredServer {
     /// Reads a zoo.cfg; nil if the file is something else, such as a spec.
     init?(file: String) {
         func text(_ path: String) -> String {
-            let bytes = try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 2 << 20)
+            let bytes = try? NamedFile.read(path, sizeMax: 2 << 20)
             return FileText.decode(bytes ?? [])
         }
-        // A spec can come from a pipe, which can be read only once.
         guard [".cfg", ".conf", ".properties"].contains(where: file.hasSuffix),
             PropertiesFile(text(file))["servers"] == nil
         else { return nil }

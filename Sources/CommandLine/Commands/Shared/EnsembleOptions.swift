@@ -60,6 +60,7 @@ struct EnsembleOptions: ParsableArguments {
             throw LauncherError(.misused, "name one ensemble, not both \(word) and \(name)")
         }
         guard let name = word ?? name else {
+            if let own = ConfiguredServer.own(in: place.home) { throw own.refusal }
             return try EnsembleTarget.named(nil, in: place.home).managed()
         }
         return try EnsembleTarget(name: name, in: place.home).managed()

@@ -56,11 +56,11 @@ enum EnsembleTarget {
 
     /// Whether a value of `--ensemble` can be addresses or a file.
     static func isSource(_ word: String) -> Bool {
-        word.contains(":") || word.contains { "./".contains($0) } && isFile(word)
+        word == "-" || word.contains(":") || word.contains { "./".contains($0) } && isFile(word)
     }
 
     private static func isFile(_ path: String) -> Bool {
-        (try? AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: 1)) != nil
+        (try? NamedFile.read(path, sizeMax: 1)) != nil
     }
 
     static func named(_ name: String?, by spec: String? = nil, in home: EnsembleHome) throws -> Self
@@ -76,6 +76,7 @@ enum EnsembleTarget {
         if let server = ConfiguredServer(file: word) { return .server(server) }
         let spec = try SpecFile.read(word)
         if spec.runtime == .external { return .spec(spec, word) }
+        if name == nil { SpecFile.noteOtherProject(of: home.folder(spec.name), than: word) }
         return try .named(name ?? spec.name, by: word, in: home)
     }
 

@@ -1,9 +1,11 @@
 import Configuration
+import Ensembles
 import Formats
 import Messages
 import Specs
 import Storage
 import Synchronization
+import SystemCalls
 
 /// Reads the spec file of a command, and reports all its mistakes at once.
 enum SpecFile {
@@ -19,8 +21,11 @@ enum SpecFile {
     static func read(_ path: String) throws -> EnsembleSpec {
         let text = FileText.decode(try bytes(path))
         let file = path.split(separator: "/").last.map(String.init) ?? path
-        let name = file.split(separator: ".").first.map(String.init) ?? "local"
-        let (spec, problems) = SpecParser.parse(text, file: path, defaultName: name)
+        // The number that a shell gives to a pipe is no name.
+        let isNameless = path == "-" || NamedFile.isPassing(path) && Int(file) != nil
+        let name = isNameless ? nil : file.split(separator: ".").first.map(String.init)
+        let (spec, problems) = SpecParser.parse(
+            text, file: path, defaultName: name ?? "local", folders: SpecFolders(of: path))
         for line in problems.map({ $0.rendered(file: path, source: text) })
         where shown.withLock({ $0.insert(line).inserted }) {
             Program.note(line)
@@ -35,10 +40,36 @@ enum SpecFile {
         return spec
     }
 
+    /// Whether the spec has the key `ensemble`, so that the name is its author's choice.
+    static func namesEnsemble(_ path: String) -> Bool {
+        SpecParser.namesEnsemble(FileText.decode((try? bytes(path)) ?? []))
+    }
+
+    /// Says that the ensemble which a spec names comes from a file of another project.
+    static func noteOtherProject(of folder: EnsembleFolder, than path: String) {
+        guard let other = folder.specOfOtherProject(than: path) else { return }
+        Program.note("\(path) means the ensemble \(folder.name), which has the spec \(other)")
+    }
+
+    /// Throws if the ensemble comes from a file of another project, and that file still exists.
+    ///
+    /// `anyway` is the command for a user who means that ensemble.
+    static func refuseOtherProject(of folder: EnsembleFolder, than path: String, anyway: Remedy)
+        throws(LauncherError)
+    {
+        guard let other = folder.specOfOtherProject(than: path), FileStatus(other) != nil else {
+            return
+        }
+        throw LauncherError(
+            "the ensemble \(folder.name) belongs to another project, \(other). Nothing was changed. "
+                ++ "For an ensemble of its own, write 'ensemble: NAME' into \(path), with a new name. "
+                ++ "If you mean \(folder.name): \(anyway)")
+    }
+
     private static func bytes(_ path: String) throws -> [UInt8] {
         let found: [UInt8]?
         do throws(StorageError) {
-            found = try AtomicFile.read(path, in: POSIXFileSystem(), sizeMax: sizeMax + 1)
+            found = try NamedFile.read(path, sizeMax: sizeMax + 1)
         } catch {
             throw LauncherError(
                 .wrong,

@@ -50,7 +50,7 @@ struct ReconfigCommand: ShellCommand {
         }
         let content: String
         do throws(StorageError) {
-            guard let bytes = try AtomicFile.read(path, in: POSIXFileSystem()) else {
+            guard let bytes = try NamedFile.read(path) else {
                 throw StorageError(.notFound, "there is no such file", path: path)
             }
             content = FileText.decode(bytes)

@@ -40,6 +40,24 @@ package struct AddressChange {
         }
     }
 
+    /// The lost client address, if the spec has another one for it and no server changes its host.
+    ///
+    /// Such a change concerns neither disks nor votes, so a start makes it by itself.
+    package var replacedListenAddress: String? {
+        guard let lost = old.folder.lostAddress, !keepsLostAddress,
+            moves.allSatisfy({ $0.old.server.host == $0.new.server.host }),
+            new.servers.allSatisfy(hasDisk), !isServing
+        else { return nil }
+        return lost.address
+    }
+
+    /// Whether the spec still has a client address that this machine lacks.
+    package var keepsLostAddress: Bool {
+        new.spec.servers.contains {
+            new.spec.clientAddress(of: $0).map { !MachineProbe.isHere($0) } ?? false
+        }
+    }
+
     /// Refuses a start at addresses that are gone; `command` makes this change.
     package func requireOldAddresses(or command: [String]) throws {
         let gone = moves.first { old, new in

@@ -6,11 +6,62 @@ internal import ServerProbes
 internal import Specs
 
 extension ManagedEnsemble {
-    /// Binds the ports of a server.
+    /// Binds the client ports that the spec of a new ensemble leaves open, by the server's position.
+    ///
+    /// If one is taken, all of them move. Otherwise the usual connect string would reach these
+    /// servers and another ensemble. The ports for TLS move in the same way.
+    mutating func reserveClientPorts() -> [Int: PortReservation] {
+        let open = spec.servers.indices.filter { place in
+            let host = Hosts.host(of: spec.servers[place], in: spec, folder: folder.path)
+            return !spec.servers[place].arePortsChosen && host.reservesPorts != .elsewhere
+        }
+        let clients = takeTogether(open.map { spec.servers[$0].ports.client }, "")
+        let secured = open.filter {
+            spec.servers[$0].ports.secureClient != nil && spec.servers[$0].isOpen(\.secureClient)
+        }
+        let ports = secured.compactMap { spec.servers[$0].ports.secureClient }
+        for (place, socket) in zip(secured, takeTogether(ports, " for TLS")) {
+            spec.servers[place].ports.secureClient = socket.port
+            socket.close()
+        }
+        return Dictionary(uniqueKeysWithValues: zip(open, clients))
+    }
+
+    /// Binds all these ports, or all ports that are 10, 20 and so on higher; none if neither is possible.
+    private mutating func takeTogether(_ ports: [Int], _ purpose: String) -> [PortReservation] {
+        let others = Set(spec.servers.flatMap(\.ports.all)).subtracting(ports)
+        var taken: Int?
+        for shift in stride(from: 0, to: min(5000, 65536 - (ports.max() ?? 0)), by: 10) {
+            var sockets: [PortReservation] = []
+            for port in ports.map({ $0 + shift }) {
+                guard !others.contains(port),
+                    let socket = PortReservation.takeUnmarked(port, isLoopback: false)
+                else {
+                    taken = taken ?? port
+                    break
+                }
+                sockets.append(socket)
+            }
+            guard sockets.count == ports.count else {
+                for socket in sockets { socket.close() }
+                continue
+            }
+            if let taken {
+                let new = sockets.map { String($0.port) }.joined(separator: ", ")
+                let who = ports.count == 1 ? "server uses port" : "servers use the ports"
+                movedPorts.append(
+                    "Port \(taken) is in use. The \(who) \(new)\(purpose) from now on.")
+            }
+            return sockets
+        }
+        return []
+    }
+
+    /// Binds the ports of a server; `client` is its client port, if that is bound already.
     ///
     /// `isRestart`: the server has run at these ports before, and the other servers may need it.
     mutating func reserve(
-        _ place: Int, mayMove: Bool, isRestart: Bool = false
+        _ place: Int, mayMove: Bool, isRestart: Bool = false, client: PortReservation? = nil
     ) throws(LauncherError) -> [(name: String, socket: PortReservation)] {
         let server = spec.servers[place]
         let use = Hosts.host(of: server, in: spec, folder: folder.path).reservesPorts
@@ -28,7 +79,7 @@ extension ManagedEnsemble {
                 detour?.take(name, port, of: server.id, orAny: mayMove)
             }
             guard
-                let socket = detoured
+                let socket = (name == "client" ? client : detoured)
                     ?? (isRestart
                         ? PortReservation.takeBack(port, isLoopback: isLoopback)
                         : PortReservation.take(port, isLoopback: isLoopback, orAny: mayMove))

@@ -18,6 +18,8 @@ package struct ManagedEnsemble {
     package private(set) var resumption: Resumption?
     /// What stands between the servers; nil if they reach each other directly.
     package var detour: (any PortDetour)?
+    /// A sentence for each kind of client port that the first start has moved.
+    package internal(set) var movedPorts: [String] = []
 
     /// Creates the ensemble of `spec`, or continues an existing one with its ports and data.
     ///
@@ -142,11 +144,15 @@ package struct ManagedEnsemble {
         try require()
         try settleHistory()
         try settleFormerServers()
+        var clients = isNew ? reserveClientPorts() : [:]
+        defer { for socket in clients.values { socket.close() } }
         for place in spec.servers.indices {
             let server = spec.servers[place]
             let own = ServerFolder(server, of: spec, in: folder.path)
             guard ServerProcess(own).pid == nil else { continue }
-            sockets[server.id] = try reserve(place, mayMove: isNew && !server.arePortsChosen)
+            sockets[server.id] = try reserve(
+                place, mayMove: isNew && !server.arePortsChosen,
+                client: clients.removeValue(forKey: place))
         }
         try carryIntoOpenChange()
         try folder.save(spec)

@@ -1,10 +1,12 @@
 // The spec file that the ensemble was started from or changed to last, and whether it is up to
 // date.
 
+import Configuration
 package import Messages
 internal import ServerHosts
-internal import Specs
+package import Specs
 internal import Storage
+import SystemCalls
 
 extension EnsembleFolder {
     private var specFilePath: String { path + "/spec" }
@@ -12,10 +14,21 @@ extension EnsembleFolder {
     /// The spec file that `up` or `apply` used last; nil if neither ever used one.
     package var specFile: String? { LauncherFile.firstLine(specFilePath) }
 
-    /// Saves the absolute path of the ensemble's spec file.
+    /// Saves the absolute path of the ensemble's spec file, unless that is a pipe.
     package func rememberSpecFile(_ file: String) throws {
-        guard specFile != file else { return }
-        try LauncherFile.write(file + "\n", to: specFilePath)
+        guard !NamedFile.isPassing(file), specFile != Files.absolute(file) else { return }
+        try LauncherFile.write(Files.absolute(file) + "\n", to: specFilePath)
+    }
+
+    /// Returns the ensemble's spec file, if it is in another folder than `file`.
+    ///
+    /// Such files belong to two projects. Only the servers of this machine count: a spec for other
+    /// hosts means the same servers in every copy.
+    package func specOfOtherProject(than file: String) -> String? {
+        guard let own = specFile, !NamedFile.isPassing(file), !NamedFile.isPassing(own),
+            let runtime = try? load()?.runtime, runtime != .ssh
+        else { return nil }
+        return SpecFolders.folder(of: own) == SpecFolders.folder(of: file) ? nil : own
     }
 
     /// The ensemble's spec file, if `apply` would change the ensemble with it; otherwise nil.
@@ -26,13 +39,28 @@ extension EnsembleFolder {
 
     /// The meaning of the ensemble's spec file now; nil if the file cannot be read.
     package var specStanding: SpecStanding? {
-        guard let file = specFile,
+        guard let file = specFile, !NamedFile.isPassing(file),
             let bytes = (try? AtomicFile.read(file, in: POSIXFileSystem())) ?? nil
         else { return nil }
-        let text = String(decoding: bytes, as: UTF8.self)
-        let (spec, _) = SpecParser.parse(text, file: file, defaultName: name)
+        let (spec, _) = SpecParser.parse(
+            FileText.decode(bytes), file: file, defaultName: name, folders: SpecFolders(of: file))
         guard let spec, let desired = try? DesiredState(self) else { return nil }
         return SpecStanding(file, spec, desired)
+    }
+}
+
+extension SpecFolders {
+    /// Creates the folders for a spec file; for a pipe, the working directory stands for its folder.
+    package init(of file: String) {
+        let folder = SpecFolders.folder(of: NamedFile.isPassing(file) ? "-" : file)
+        self.init(spec: folder, home: ProcessEnvironment["HOME"])
+    }
+
+    /// Returns the folder of a file, the same by every link that leads there.
+    fileprivate static func folder(of file: String) -> String {
+        let path = Files.resolved(file) ?? Files.absolute(file)
+        let folder = "/" + path.split(separator: "/").dropLast().joined(separator: "/")
+        return Files.resolved(folder) ?? folder
     }
 }
 

@@ -28,12 +28,22 @@ function userName(user) {
   return user.key.startsWith('/') ? znodeLink(user.key) : named(user.key);
 }
 
+/** @param {User} user */
+function isLight(user) {
+  return user.timeShare < 0.01 && user.bytesPerSecond < 100_000 && user.requestsPerSecond + user.notificationsPerSecond + user.sessionsPerSecond < 10;
+}
+
 /** @param {User[]} rows */
 function showCulprit(rows) {
   const [first] = rows;
   const heading = byID('culprit');
   if (!first || first.share < 0.4) {
     say(heading, rows.length === 0 ? 'Who uses the ensemble' : 'The load is spread');
+    return;
+  }
+  // Without load, a probe or this page itself has the largest share.
+  if (rows.every(isLight)) {
+    say(heading, 'The ensemble is nearly idle');
     return;
   }
   const wanted = `${first.key === null ? 'A hidden one' : plain(first.key)} causes ${shareText(first)}`;

@@ -29,7 +29,9 @@ function judge(state) {
   const spare = mayFail === null ? '' : mayFail === 0
     ? 'No further server may fail: the next failure would stop the ensemble.'
     : `${counted(mayFail, 'more server', 'more servers')} may fail.`;
-  const detail = [leader === null ? 'The leader is unknown.' : `Server ${leader} leads.`, spare].join(' ');
+  // A follower names a frozen leader until its timeout. A firewall can also hide a leader that works.
+  const leads = silent.some(({ id }) => id === leader) ? `The last known leader is server ${leader}.` : `Server ${leader} leads.`;
+  const detail = [leader === null ? 'The leader is unknown.' : leads, spare].join(' ');
   if (silent.length > 0) return { title: `${subject(ids(silent))} ${silent.length === 1 ? 'does' : 'do'} not answer`, detail, isBad: true };
   const [last] = late;
   // A screen reader reads each new title, so the title has no number that changes all the time.
