@@ -1,5 +1,5 @@
-# Everyday commands. `make up` and `make test` are all that a fresh machine needs:
-# they bring in what is missing (Debian and Ubuntu through apt, macOS through brew).
+# Everyday commands. `make up` and `make test` need Swift, Python, libyaml and zlib. If a library is missing, they say so and install it
+# (Debian and Ubuntu through apt, macOS through brew). CONTRIBUTING.md says what the longer tests need.
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
@@ -16,8 +16,6 @@ CHECKED := $(SAME_BYTES) swift build -c release --static-swift-stdlib --no-color
 # Nothing looks up the symbols of the program, and their table is a tenth of its size. With `-z now`, the loader makes its table
 # of function addresses read-only.
 RELEASE := $(CHECKED) -Xswiftc -enforce-exclusivity=unchecked $(if $(filter Linux,$(shell uname)),-Xlinker --no-export-dynamic -Xlinker -z -Xlinker now)
-# Most of the time of a build goes into optimization and debug information. A debug build would have the mutants, and compile file by file.
-QUICK := swift build -c release --scratch-path .build/quick -debug-info-format none -Xswiftc -Onone -Xcc -O0
 # Processes of one thread each, which need not count references atomically.
 SIMULATOR := $(RELEASE) --product simulate -Xswiftc -Xfrontend -Xswiftc -assume-single-threaded
 AVIARY := .build/release/aviary
@@ -34,11 +32,16 @@ help: ## show these lines
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' Makefile
 
 libraries:
-	@if { pkg-config --exists yaml-0.1 2>/dev/null || [ -e /usr/include/yaml.h ]; } \
-	    && { pkg-config --exists zlib 2>/dev/null || [ -e /usr/include/zlib.h ] || [ "$$(uname)" = Darwin ]; }; then :; \
-	elif [ "$$(uname)" = Darwin ]; then brew install libyaml pkg-config; \
-	else sudo=$$([ "$$(id -u)" = 0 ] || echo sudo); \
-	    $$sudo apt-get update -qq && $$sudo apt-get install -qq -y --no-install-recommends libyaml-dev zlib1g-dev >/dev/null; fi
+	@missing=; \
+	pkg-config --exists yaml-0.1 2>/dev/null || [ -e /usr/include/yaml.h ] || missing=libyaml-dev; \
+	pkg-config --exists zlib 2>/dev/null || [ -e /usr/include/zlib.h ] || [ "$$(uname)" = Darwin ] || missing="$${missing:+$$missing }zlib1g-dev"; \
+	sudo=$$([ "$$(id -u)" = 0 ] || echo sudo); \
+	if [ -z "$$missing" ]; then :; \
+	elif [ "$$(uname)" = Darwin ]; then echo "Aviary needs libyaml. Installing it: brew install libyaml pkg-config"; brew install libyaml pkg-config; \
+	elif command -v apt-get >/dev/null && command -v $${sudo:-true} >/dev/null; then \
+	    echo "Aviary needs $$missing. Installing: $${sudo:+sudo }apt-get install $$missing"; \
+	    $$sudo apt-get update -qq && $$sudo apt-get install -qq -y --no-install-recommends $$missing >/dev/null; \
+	else echo "Aviary needs libraries with their headers. Debian calls the missing ones: $$missing. Have them installed, and try again." >&2; exit 1; fi
 
 build: libraries ## build the release binary, .build/release/aviary
 	$(ORIGIN) $(RELEASE) --product aviary
@@ -63,12 +66,12 @@ draft: checksums ## upload .build/dist to GitHub as the draft of a release: TAG=
 	gh release create "$(TAG)" --draft --verify-tag --title "Aviary $(TAG)" \
 	    --notes "$$(awk '/^## / { count++; next } count == 1' CHANGELOG.md)" $(or $(FOLDER),.build/dist)/*
 
-quick: libraries ## build without optimization, in less than half the time: .build/quick/release/aviary
-	$(ORIGIN) $(QUICK) --product aviary
+quick: libraries ## build without optimization, in a third of the time: .build/quick/debug/aviary
+	$(ORIGIN) Tests/runner/build.sh quick --product aviary
 	@echo "This is the quick build: enough to try Aviary, and many times slower. For real work and for figures, type 'make build'."
 
 up: $(if $(wildcard $(AVIARY)),build,quick) ## start three servers until Ctrl-C, from the quick build unless 'make build' has run
-	$(if $(filter build,$^),$(AVIARY),.build/quick/release/aviary) up
+	$(if $(filter build,$^),$(AVIARY),.build/quick/debug/aviary) up
 
 pictures: build ## the README's output of 'aviary up' and its picture of the console, from a running ensemble
 	Tests/Interop/setup.sh
@@ -77,26 +80,29 @@ pictures: build ## the README's output of 'aviary up' and its picture of the con
 manual: $(if $(AVIARY_BIN),,build) ## the generated tables of Documentation/Reference; AVIARY_BIN=FILE builds nothing
 	Tests/reference.py
 
-test: libraries ## something of every part: style, unit tests, simulated ensembles, real servers with real clients
-	Tests/run.py first
+test: libraries ## something of every part: style, unit tests, simulated ensembles, real servers with a real client
+	@$(ORIGIN) Tests/run.py first
 
-test-rest: libraries ## the other quick tests; a change must pass them too
-	Tests/run.py rest
+test-rest: libraries ## the other quick tests, which need Debian and root; a change must pass them too
+	@$(ORIGIN) Tests/run.py rest
 
 test-all: libraries ## both, and all long proofs, against the release; a second call runs only what has not passed
-	Tests/run.py all $(STAGES)
+	@$(ORIGIN) Tests/run.py all $(STAGES)
 
 test-release: libraries ## before a release: the tests that compile a clone
 	Tests/run.py builds
 
 platforms: libraries ## type-check all sources for macOS on arm64, on Linux
-	@Tests/run.py platforms
+	@$(ORIGIN) Tests/run.py platforms
 
 lint: ## the formatter, strict
 	swift format lint --strict --recursive --parallel Package.swift Sources Tests
 
-unit: libraries ## build and run the Swift tests: FILTER=TidyTests, TESTS_PART=all for the long ones
-	@Tests/run.py unit
+unit: libraries ## build and run the Swift tests: FILTER=TidyTests
+	@$(ORIGIN) Tests/run.py unit
+
+simulations: libraries ## the same for the tests of the simulator: FILTER=CrashPointTests, TESTS_PART=all for the long ones
+	@Tests/run.py simulations
 
 interop: build ## real processes, as released, against Apache ZooKeeper's server and clients: PYTEST='-k mixed -x'
 	Tests/Interop/setup.sh
@@ -144,4 +150,4 @@ bench: build ## ours and Apache ZooKeeper side by side, ratios printed: BENCH='-
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python bench/run.py $(BENCH)
 
-.PHONY: help libraries build quick pictures manual package release-tools release checksums draft up test test-rest test-all test-release platforms lint unit interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench
+.PHONY: help libraries build quick pictures manual package release-tools release checksums draft up test test-rest test-all test-release platforms lint unit simulations interop reference conformance simulator simulate same torture load simulator-with-mutants mutants fuzz bench

@@ -482,27 +482,41 @@ let upcoming = [
             return package.targets.contains { $0.name == name && seesCoreFoundation($0) }
         }
 }
-// What the simulator runs, and the unit tests that compute most. To optimize a target takes five times
-// as long as to compile it.
-let computing: Set = [
+// What the simulator runs. To optimize a target takes five times as long as to compile it.
+let simulated: Set = [
     "AviaryJute", "AviaryRecords", "AviaryRecipeMachines", "Configuration", "DataHistory",
-    "EnsemblePlan", "Fuzzing", "Quorum", "Reconciler", "Salvage", "ServerCore", "Simulation",
-    "Storage", "Tree",
+    "EnsemblePlan", "Quorum", "Reconciler", "Salvage", "ServerCore", "Simulation", "Storage",
+    "Tree",
 ]
-// Tests/run.py sets this variable.
-let isTestBuild = Context.environment["AVIARY_TEST_BUILD"] != nil
+// Tests/runner/build.sh sets these two variables.
+let isQuickBuild = Context.environment["AVIARY_BUILD"] == "quick"
+let buildsSimulations = Context.environment["AVIARY_BUILD"] == "simulations"
+let testIndex = Context.environment["AVIARY_TEST_INDEX"]
+// .ci/run sets this one. A new warning of a later compiler must not stop the build of a user.
+let refusesWarnings = Context.environment["AVIARY_WARNINGS"] == "errors"
+package.targets.removeAll {
+    $0.name == "SimulationTests" ? isQuickBuild : $0.isTest && buildsSimulations
+}
 for target in package.targets where target.type != .system {
     let isStrict = !seesCoreFoundation(target)
     let features = upcoming.filter { $0 != "MemberImportVisibility" || isStrict }
     target.swiftSettings =
         features.map { .enableUpcomingFeature($0) }
         + [.enableExperimentalFeature("Lifetimes"), .strictMemorySafety()]
-    // A new warning of a later compiler must not stop the build of a user.
-    if isTestBuild { target.swiftSettings?.append(.treatAllWarnings(as: .error)) }
+    if refusesWarnings { target.swiftSettings?.append(.treatAllWarnings(as: .error)) }
     // Simulated ensembles take seconds with optimized sources.
-    if isTestBuild, computing.contains(target.name) {
+    if buildsSimulations, simulated.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
     }
+    if let testIndex, target.isTest {
+        target.swiftSettings?.append(
+            .unsafeFlags([
+                "-index-store-path", testIndex, "-index-ignore-system-modules",
+                "-index-ignore-clang-modules",
+            ]))
+    }
     // Tests are debug builds. Sources/Base/AviaryMutants explains the use of this flag.
-    target.swiftSettings?.append(.define("MUTANTS", .when(configuration: .debug)))
+    if !isQuickBuild {
+        target.swiftSettings?.append(.define("MUTANTS", .when(configuration: .debug)))
+    }
 }

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Runs the tests in stages, and says how long each stage took.
 
-    Tests/run.py first      something of every part: 'make test'
-    Tests/run.py rest       the other quick tests: 'make test-rest'
-    Tests/run.py all        both, and the long proofs; a second call runs only what has not passed: 'make test-all'
-    Tests/run.py builds     the tests that compile a clone: 'make test-release'
-    Tests/run.py unit       the Swift tests alone, those that FILTER names: 'make unit FILTER=TidyTests'
-    Tests/run.py platforms  the type check for macOS alone: 'make platforms'
+    Tests/run.py first        something of every part: 'make test'
+    Tests/run.py rest         the other quick tests: 'make test-rest'
+    Tests/run.py all          both, and the long proofs; a second call runs only what has not passed: 'make test-all'
+    Tests/run.py builds       the tests that compile a clone: 'make test-release'
+    Tests/run.py unit         the Swift tests alone, those that FILTER names: 'make unit FILTER=TidyTests'
+    Tests/run.py simulations  the tests of the simulator alone, those that FILTER names: 'make simulations'
+    Tests/run.py platforms    the type check for macOS alone: 'make platforms'
 
 Further words name the stages to run, without those that they need: Tests/run.py all kubernetes
 

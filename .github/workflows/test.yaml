@@ -27,8 +27,10 @@ jobs:
       - uses: ./.github/actions/prepare-tests
       - uses: actions/cache@v5
         with:
-          path: .build/tests
-          key: tests-${{ hashFiles('Package.swift', 'Tests/runner/plans.py') }}
+          path: |
+            .build/quick
+            .build/simulations
+          key: tests-${{ hashFiles('Package.swift', 'Tests/runner/build.sh') }}
           restore-keys: tests-
       - if: ${{ !inputs.target }}
         run: .ci/run

@@ -1,17 +1,7 @@
 #!/usr/bin/env bash
-# Brings in a container engine and what puts the image together, for test_image.py. The test runs it where docker is
-# missing, and starts the engine itself.
+# Brings in a container engine, which the tests start and stop themselves, and the tools that put the image together.
 set -euo pipefail
-
-missing=()
-command -v docker >/dev/null && command -v dockerd >/dev/null || missing+=(docker.io iptables)
-command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || missing+=(docker-compose)
-command -v busybox >/dev/null || missing+=(busybox-static)
-command -v strip >/dev/null || missing+=(binutils)
-[ -e /usr/sbin/update-ca-certificates ] || missing+=(ca-certificates)
-[ ${#missing[@]} = 0 ] && exit
-[ "$(id -u)" = 0 ] || { echo "not root, and ${missing[*]} missing" >&2; exit 1; }
-command -v apt-get >/dev/null || { echo "no apt-get, and ${missing[*]} missing" >&2; exit 1; }
-export DEBIAN_FRONTEND=noninteractive
-apt-get update -qq
-apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
+debian=$(dirname "$0")/debian.sh
+"$debian" install iptables libdevmapper1.02.1 libseccomp2 tini busybox-static binutils ca-certificates
+"$debian" unpack docker.io containerd runc
+command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || "$debian" install docker-compose

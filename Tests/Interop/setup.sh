@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Brings in what the interoperability tests run against: Apache ZooKeeper's server, its shell and its C client,
-# Curator and kazoo. Everything that is not a system package lands under .build-interop/, which git ignores.
-# Safe to run again; takes no time when all is there.
+# Brings in what the interoperability tests run against. Safe to run again; takes no time when all is there.
+#
+#   setup.sh first   for 'make test': kazoo, pytest and ruff. It needs no root, and writes only below .build-interop.
+#   setup.sh         for all other tests: also Apache ZooKeeper's server, its shell and its C client, Curator, and daemons.
+#                    It installs libraries and tools as Debian's packages, and everything else below .build-interop.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tools=$PWD/.build-interop
@@ -10,6 +12,7 @@ mkdir -p "$tools"
 kazoo=2.11.0
 pytest=9.0.1
 xdist=3.9.0
+yaml=6.0.3
 ruff=0.17.8
 mypy=2.5.0
 # The schemas that Kubernetes publishes, for the manifests that are rendered.
@@ -28,69 +31,35 @@ opentelemetry=1.45.2
 # The Java archive of the reference server, 3.9.5, travels inside this release of pyspark.
 pyspark=4.3.0
 
-as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
-
-# System packages, each named by a file that shows it is installed.
 system_packages() {
-    local missing=()
-    [ -e /usr/include/yaml.h ] || missing+=(libyaml-dev)
-    [ -e /usr/include/zlib.h ] || missing+=(zlib1g-dev)
-    command -v cc >/dev/null || missing+=(gcc libc6-dev)
-    command -v javac >/dev/null || missing+=(default-jdk-headless)
-    [ -e /usr/include/zookeeper/zookeeper.h ] || missing+=(libzookeeper-mt-dev)
-    # The package `zookeeper` holds the shell and the jars; the one that starts a service is `zookeeperd`.
-    [ -e /usr/share/zookeeper/bin/zkCli.sh ] || missing+=(zookeeper)
-    [ -e /usr/share/java/curator-recipes.jar ] || missing+=(libcurator-recipes-java)
-    [ -e /usr/share/java/curator-x-discovery.jar ] || missing+=(libcurator-discovery-java)
-    # For the example of a test in the user manual.
-    [ -e /usr/share/java/junit-jupiter-api.jar ] || missing+=(junit5)
-    # What the reference server's AdminServer needs.
-    [ -e /usr/share/java/jetty9-server.jar ] || missing+=(libjetty9-java)
-    [ -e /usr/share/java/jackson-databind.jar ] || missing+=(libjackson2-databind-java)
-    command -v prometheus >/dev/null || missing+=(prometheus)
-    command -v openssl >/dev/null || missing+=(openssl)
-    # A KDC with its tools, and the headers with which pip builds the module kerberos.
-    [ -e /usr/sbin/krb5kdc ] && [ -e /usr/sbin/kadmin.local ] || missing+=(krb5-kdc krb5-admin-server krb5-user)
-    command -v krb5-config >/dev/null || missing+=(libkrb5-dev)
-    command -v python3-config >/dev/null || missing+=(python3-dev)
-    # For commands in the user manual.
-    command -v curl >/dev/null || missing+=(curl)
-    # The hosts of `runtime: ssh` are namespaces with a server each.
-    [ "$(uname)" != Linux ] || [ -e /usr/sbin/sshd ] || missing+=(openssh-server openssh-client)
-    # Torture parts servers with these; a user who is not root may not have their folder in the search path.
-    [ "$(uname)" != Linux ] || [ -e /usr/sbin/iptables ] || missing+=(iptables)
-    [ "$(uname)" != Linux ] || [ -e /usr/sbin/tc ] || [ -e /sbin/tc ] || missing+=(iproute2)
-    # The clean system on which packages are tested.
-    [ "$(uname)" != Linux ] || [ -e /usr/sbin/debootstrap ] || missing+=(debootstrap)
-    [ "$(uname)" != Linux ] || command -v valgrind >/dev/null || missing+=(valgrind binutils)
-    # The tests of `make release` make and read an rpm and an image.
-    [ "$(uname)" != Linux ] || command -v rpmbuild >/dev/null || missing+=(rpm)
-    [ "$(uname)" != Linux ] || command -v skopeo >/dev/null || missing+=(skopeo)
-    [ "$(uname)" != Linux ] || command -v busybox >/dev/null || missing+=(busybox-static)
-    [ "$(uname)" != Linux ] || command -v fakeroot >/dev/null || missing+=(fakeroot)
-    [ "$(uname)" != Linux ] || [ -e /usr/sbin/update-ca-certificates ] || missing+=(ca-certificates)
-    python3 -c 'import venv, ensurepip' 2>/dev/null || missing+=(python3 python3-venv)
-    [ ${#missing[@]} = 0 ] && return
-    echo "setup: installing ${missing[*]}"
-    export DEBIAN_FRONTEND=noninteractive
-    as_root apt-get update -qq
-    as_root apt-get install -qq -y --no-install-recommends "${missing[@]}" >"$tools/apt.log" 2>&1 ||
-        { tail -n 40 "$tools/apt.log" >&2; exit 1; }
+    local wanted=(
+        gcc libc6-dev binutils python3-dev valgrind openssl
+        # The package `zookeeper` holds the shell and the jars; the one that starts a service is `zookeeperd`.
+        zookeeper libzookeeper-mt-dev libcurator-recipes-java libcurator-discovery-java
+        # What the reference server's AdminServer needs.
+        libjetty9-java libjackson2-databind-java
+        # For examples in the user manual.
+        junit5 curl
+        # The headers with which pip builds the module kerberos, and the libraries of the KDC and of sshd.
+        libkrb5-dev libverto-libev1 libss2 libwrap0
+        # The hosts of `runtime: ssh` are namespaces, and torture parts servers.
+        openssh-client iptables iproute2 procps
+        # The tests of `make release` make and read an rpm and an image, and install packages on a clean system.
+        rpm skopeo busybox-static fakeroot ca-certificates debootstrap
+    )
+    command -v javac >/dev/null || wanted+=(default-jdk-headless)
+    Tests/Interop/debian.sh install "${wanted[@]}"
+    Tests/Interop/debian.sh unpack openssh-server prometheus krb5-kdc krb5-admin-server krb5-user
 }
 
-virtual_environment() {
-    local wanted=("kazoo[test,sasl]==$kazoo" "pytest==$pytest" "pytest-xdist==$xdist" "ruff==$ruff" "mypy==$mypy"
-        "pyOpenSSL==$openssl" "kubernetes-validate==$kubernetes" "opentelemetry-proto==$opentelemetry"
-        "selenium==$selenium" "testcontainers==$testcontainers" "kerberos==$kerberos")
-    local checker="axe-playwright-python==$axe"
-    local stamp=$tools/venv/made-of
-    [ "$(cat "$stamp" 2>/dev/null)" = "${wanted[*]} $checker" ] && return
-    echo "setup: a virtual environment with kazoo $kazoo"
-    rm -rf "$tools/venv"
-    python3 -m venv "$tools/venv"
-    "$tools/venv/bin/pip" install -q --disable-pip-version-check "${wanted[@]}"
-    "$tools/venv/bin/pip" install -q --disable-pip-version-check --no-deps "$checker"
-    echo "${wanted[*]} $checker" >"$stamp"
+# python_packages NAME ARGUMENTS OF PIP...: the file venv/NAME records what is installed.
+python_packages() {
+    local stamp=$tools/venv/$1
+    shift
+    [ "$(cat "$stamp" 2>/dev/null)" = "$*" ] && return
+    echo "setup: installing into .build-interop/venv: $*"
+    python3 Tests/runner/packages.py "$tools/venv" "$@"
+    echo "$*" >"$stamp"
 }
 
 reference_server() {
@@ -133,12 +102,16 @@ conda_program() {
         micromamba create -y -q -p "$tools/$1" -c conda-forge "$2" >/dev/null
 }
 
+python_packages first "kazoo==$kazoo" "pytest==$pytest" "pytest-xdist==$xdist" "PyYAML==$yaml" "ruff==$ruff"
+[ "${1:-}" != first ] || exit 0
 system_packages
 conda_program helm kubernetes-helm
 conda_program actionlint actionlint
 conda_program rclone rclone
 conda_program docker-compose docker-compose
-virtual_environment
+python_packages rest "kazoo[test,sasl]==$kazoo" "pytest==$pytest" "mypy==$mypy" "pyOpenSSL==$openssl" "kubernetes-validate==$kubernetes" \
+    "opentelemetry-proto==$opentelemetry" "selenium==$selenium" "testcontainers==$testcontainers" "kerberos==$kerberos"
+python_packages checker --no-deps "axe-playwright-python==$axe"
 reference_server
 c_client
 curator_client

@@ -24,7 +24,7 @@ import sdk
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-PLAN = pathlib.Path(os.environ.get("TEST_BUILD") or ROOT / ".build" / "tests") / "debug.yaml"
+PLAN = ROOT / ".build" / "quick" / "debug.yaml"
 CACHE = ROOT / ".build" / "platforms"
 IMPORT = re.compile(r"^\s*(?:@\w+(?:\(\w+\))? )*(?:\w+ )?import (?:(?:struct|class|func|let|enum|protocol|typealias|var) )?(\w+)", re.M)
 # Files of dependencies that need frameworks of Apple.

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import shlex
 import shutil
 import subprocess
 import sys
@@ -12,10 +13,9 @@ from .stages import LOGS, RECORD, ROOT, Command, Stage, say
 
 INTEROP = ROOT / "Tests" / "Interop"
 TOOLS = ROOT / ".build-interop" / "venv" / "bin"
-BUILD = pathlib.Path(os.environ.get("TEST_BUILD") or ROOT / ".build" / "tests")
-# Debug information would take a tenth of the time, and an index of the libraries a fifth. SwiftPM needs that of the tests.
-OPTIONS = ["--scratch-path", BUILD, "--no-color-diagnostics", "-Xcc", "-g0", "-Xcxx", "-g0", "-Xswiftc", "-gnone",
-           "-Xswiftc", "-index-ignore-system-modules", "-Xswiftc", "-index-ignore-clang-modules"]
+BUILD = ROOT / "Tests" / "runner" / "build.sh"
+# Where build.sh puts its two builds.
+QUICK, OPTIMIZED = (ROOT / ".build" / name / "debug" for name in ("quick", "simulations"))
 RELEASED = {"AVIARY_BIN": ROOT / ".build" / "release" / "aviary", "AVIARY_RELEASE": ROOT / ".build" / "dist"}
 SIMULATE = ROOT / ".build" / "mutants" / "release" / "simulate"
 CORES = os.cpu_count() or 1
@@ -23,14 +23,18 @@ CORES = os.cpu_count() or 1
 IDLE = ("nice", "-n", 19)
 # The unit tests simulate the recipes.
 KINDS = ("--peers", "--copies", "--ensemble", "--planned", "--locks", "--moves", "--files", "--repairs")
-SIMULATIONS = "^SimulationTests"
 SEEDS, SEEDS_AT_ONCE = 1000, 50
 NO_TEST_LEFT = 5
 
 
 def build() -> Stage:
-    # With this variable, Package.swift optimizes what the simulator runs, and keeps its assertions.
-    return Stage("build", lambda: [Command("swift", "build", *OPTIONS, "--build-tests", AVIARY_TEST_BUILD=1)], is_build=True)
+    return Stage("build", lambda: [Command(BUILD, "quick", "--build-tests")], is_build=True)
+
+
+def optimized() -> Stage:
+    """The simulator and its tests. It builds after the quick build, because each of them uses all cores."""
+    return Stage("optimized", lambda: [Command(BUILD, "simulations", "--product", name) for name in ("simulate", "aviaryPackageTests")],
+                 after=("build",), is_build=True)
 
 
 def tools(*modules: str) -> Stage:
@@ -45,18 +49,20 @@ def prepare(module: str) -> Command:
 def style() -> list[Stage]:
     return [
         Stage("style", lambda: [Command("swift", "format", "lint", "--strict", "--recursive", "--parallel", "Package.swift", "Sources", "Tests")]),
-        Stage("python", lambda: [
-            Command(TOOLS / "ruff", "check", "--no-cache", "--config", "Tests/ruff.toml", "Tests", "bench", "docker"),
-            Command(TOOLS / "mypy", "--strict", "--cache-dir", ROOT / ".build" / "mypy", "docker/package")], ("tools",)),
+        Stage("python", lambda: [Command(TOOLS / "ruff", "check", "--no-cache", "--config", "Tests/ruff.toml", "Tests", "bench", "docker")],
+              ("tools",)),
     ]
 
 
-def swift_tests(*choice: str, part: str = "quick", priority: tuple[object, ...] = ()) -> Command:
-    words = ["swift", "test", *OPTIONS, "--skip-build", "--parallel"]
-    if priority and sys.platform == "linux":
-        # SwiftPM does not pass a priority on.
-        words = [*priority, BUILD / "debug" / "aviaryPackageTests.xctest", "--testing-library", "swift-testing"]
-    return Command(*words, *choice, TESTS_PART=part, TEST_PROGRAMS=BUILD / "debug", AVIARY_TEST_BUILD=1)
+def types() -> Stage:
+    return Stage("types", lambda: [Command(TOOLS / "mypy", "--strict", "--cache-dir", ROOT / ".build" / "mypy", "docker/package")], ("tools",))
+
+
+def swift_tests(folder: pathlib.Path, *choice: str, part: str = "quick", priority: tuple[object, ...] = ()) -> Command:
+    words = [*priority, folder / "aviaryPackageTests.xctest", "--testing-library", "swift-testing"]
+    if sys.platform != "linux":
+        words = ["swift", "test", "--scratch-path", folder.parent, "--skip-build", "--parallel"]
+    return Command(*words, *choice, TESTS_PART=part, TEST_PROGRAMS=folder, AVIARY_BUILD=folder.parent.name)
 
 
 def isolated(workers: int) -> list[str]:
@@ -65,30 +71,43 @@ def isolated(workers: int) -> list[str]:
     if subprocess.run([python, "-c", ""], capture_output=True).returncode:
         say("This machine allows no network namespaces, so tests run one after the other.")
         return []
-    return ["--tx", f"{workers}*popen//python={python}", "--dist", "worksteal"]
+    # The path of the checkout may have spaces, at which pytest would split it.
+    return ["--tx", f"{workers}*popen//python={shlex.quote(str(python))}", "--dist", "worksteal"]
+
+
+def listed(name: str) -> list[str]:
+    return [line for line in (INTEROP / name).read_text().splitlines() if line and not line.startswith("#")]
 
 
 def pytest(part: str, *words: object) -> list[object]:
     can_install = os.environ.get("CI") or os.geteuid() == 0 and shutil.which("apt-get") and shutil.which("micromamba")
-    return [TOOLS / "pytest", INTEROP, "--part", part, "--verbose", "--durations=0", "--durations-min=5",
+    # The other files import packages that `make test` does not install.
+    files = sorted({INTEROP / name.partition("::")[0] for name in listed("first.txt")}) if part == "first" else [INTEROP]
+    return [TOOLS / "pytest", *files, "--part", part, "--verbose", "--durations=0", "--durations-min=5",
             *(["--strict-skips"] if can_install else []), *words]
 
 
 def quick_tests(name: str, part: str, workers: int = 0) -> Stage:
     return Stage(name, lambda: [Command(*pytest(part, "--stage", name, *(isolated(workers) if workers else [])),
-                                        AVIARY_BIN=BUILD / "debug" / "aviary")], ("build", "tools"))
+                                        AVIARY_BIN=QUICK / "aviary")], ("build", "tools"))
 
 
 def first() -> list[Stage]:
-    return [build(), tools(), *style(), quick_tests("interop", "first", 2 * CORES),
-            Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS)], ("build",)),
-            Stage("seeds", lambda: [Command(*IDLE, BUILD / "debug" / "simulate", *KINDS, "--seeds", 1)], ("build",))]
+    """Needs only Swift, Python and the two libraries, and changes nothing outside the checkout."""
+    return [build(), Stage("tools", lambda: [Command(INTEROP / "setup.sh", "first")], is_build=True), *style(),
+            quick_tests("interop", "first", 2 * CORES),
+            Stage("unit", lambda: [swift_tests(QUICK)], ("build",)),
+            Stage("seeds", lambda: [Command(*IDLE, QUICK / "simulate", *KINDS, "--seeds", 1)], ("build",))]
 
 
 def rest() -> list[Stage]:
-    return [build(), tools(), quick_tests("interop", "rest", 2 * CORES), quick_tests("machine", "rest"),
-            Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, priority=("nice",))], ("build",)),
-            Stage("seeds", lambda: [Command(*IDLE, BUILD / "debug" / "simulate", *KINDS, "--first", 2, "--seeds", 2)], ("build",))]
+    # Servers miss their timeouts beside a compiler.
+    served = [quick_tests("interop", "rest", 2 * CORES), quick_tests("machine", "rest")]
+    for stage in served:
+        stage.after = ("optimized",)
+    return [build(), optimized(), tools(), types(), *served,
+            Stage("simulations", lambda: [swift_tests(OPTIMIZED, priority=("nice",))], ("optimized",)),
+            Stage("seeds", lambda: [Command(*IDLE, OPTIMIZED / "simulate", *KINDS, "--seeds", 3)], ("optimized",))]
 
 
 def remaining(stage: str, *words: object) -> list[Command]:
@@ -112,20 +131,20 @@ def sources(*folders: str) -> list[pathlib.Path]:
 
 
 def full() -> list[Stage]:
-    builds = [build(), tools("releases", "browser", "clickhouse", "applications", "cluster"),
+    builds = [build(), optimized(), tools("releases", "browser", "clickhouse", "applications", "cluster"),
               Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True),
-              Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("build",), is_build=True),
+              Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("optimized",), is_build=True),
               Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]
     # To mend the style changes sources, after which all tests would run again.
-    builds += style()
+    builds += [*style(), types()]
     built = tuple(stage.name for stage in builds)
     tests = [
-        Stage("unit", lambda: [swift_tests("--skip", SIMULATIONS, part="all")], built, inputs=lambda: tracked(ROOT)),
+        Stage("unit", lambda: [swift_tests(QUICK)], built, inputs=lambda: tracked(ROOT)),
         # Most of these tests wait for servers, most of the time.
         Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("unit",)),
         Stage("machine", lambda: remaining("machine"), built, ("interop",)),
         Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("machine",)),
-        Stage("simulations", lambda: [swift_tests("--filter", SIMULATIONS, part="all", priority=IDLE)], built, ("unit",),
+        Stage("simulations", lambda: [swift_tests(OPTIMIZED, part="all", priority=IDLE)], built, ("unit",),
               lambda: sources("Tests/Testing/")),
         Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("unit",)),
         Stage("mutants", mutants, built, ("platforms",), lambda: [SIMULATE, ROOT / "Tests" / "mutants.py"]),
@@ -139,9 +158,19 @@ def clones() -> list[Stage]:
     return [tools("releases"), Stage("clones", lambda: [Command(*pytest("builds"))], ("tools",))]
 
 
-def unit() -> list[Stage]:
+def chosen(folder: pathlib.Path) -> list[Command]:
     choice = ["--filter", os.environ["FILTER"]] if os.environ.get("FILTER") else []
-    return [build(), Stage("unit", lambda: [swift_tests(*choice, part=os.environ.get("TESTS_PART", "quick"))], ("build",))]
+    return [swift_tests(folder, *choice, part=os.environ.get("TESTS_PART", "quick"))]
+
+
+def unit() -> list[Stage]:
+    return [build(), Stage("unit", lambda: chosen(QUICK), ("build",))]
+
+
+def simulations() -> list[Stage]:
+    compiling = optimized()
+    compiling.after = ()
+    return [compiling, Stage("simulations", lambda: chosen(OPTIMIZED), ("optimized",))]
 
 
 def platforms() -> list[Stage]:
@@ -149,15 +178,15 @@ def platforms() -> list[Stage]:
     return [build(), Stage("platforms", lambda: [Command("Tests/Platforms/check.py")], ("build",))]
 
 
-PLANS = {"first": first, "rest": rest, "all": full, "builds": clones, "unit": unit, "platforms": platforms}
+PLANS = {"first": first, "rest": rest, "all": full, "builds": clones, "unit": unit, "simulations": simulations, "platforms": platforms}
 
 
 def plan(part: str, system: str = sys.platform) -> list[Stage]:
     """The stages of a run on this system."""
     found = PLANS[part]()
-    if system == "linux" or part in ("unit", "platforms", "builds"):
+    if system == "linux" or part in ("unit", "simulations", "platforms", "builds"):
         return found
     for stage in found:
-        stage.needs_linux = stage.name not in ("build", "unit", "simulations", "style")
-        stage.needs = tuple(name for name in stage.needs if name == "build")
-    return [*found, Stage("smoke", lambda: [Command("Tests/Platforms/smoke.sh", BUILD / "debug" / "aviary")], ("build",))]
+        stage.needs_linux = stage.name not in ("build", "optimized", "unit", "simulations", "style")
+        stage.needs = tuple(name for name in stage.needs if name in ("build", "optimized"))
+    return [*found, Stage("smoke", lambda: [Command("Tests/Platforms/smoke.sh", QUICK / "aviary")], ("build",))]

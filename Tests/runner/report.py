@@ -9,13 +9,9 @@ from .stages import Stage, minutes, say
 SHOWN_LINES = 300
 
 
-def output(stage: Stage) -> str:
-    return stage.log.read_text(errors="replace") if stage.log.exists() else ""
-
-
 def failures(stage: Stage) -> str:
     """What a person needs of a stage that has failed."""
-    lines = output(stage).splitlines()
+    lines = stage.output.splitlines()
     wanted = [line for line in lines if re.search(r"✘|error:", line)] if stage.name in ("unit", "simulations") else []
     start = next((number for number, line in enumerate(lines) if re.match(r"=+ (FAILURES|ERRORS) =+", line)), max(0, len(lines) - 60))
     names = [line for line in lines[start + SHOWN_LINES:] if re.match(r"(FAILED|ERROR) \S+::", line)]
@@ -24,7 +20,7 @@ def failures(stage: Stage) -> str:
 
 def counts(stage: Stage) -> str:
     """The numbers in the closing line of pytest or of Swift Testing."""
-    closing = re.findall(r"^=+ .* in [\d.]+s.*=$|Test run with \d+ tests?", output(stage), re.MULTILINE)[-1:]
+    closing = re.findall(r"^=+ .* in [\d.]+s.*=$|Test run with \d+ tests?", stage.output, re.MULTILINE)[-1:]
     found = re.findall(r"\d+ (?:passed|failed|skipped|errors?|tests?)", "".join(closing))
     return f" ({', '.join(found)})" if found else ""
 
@@ -35,7 +31,7 @@ def show(plan: list[Stage]) -> bool:
     for stage in failed:
         say(f"\n==== {stage.name}, from {stage.log} ====\n{failures(stage)}")
     times = [(float(seconds), name) for stage in plan
-             for seconds, name in re.findall(r"^([\d.]+)s (?:call|setup) +(\S.*)$", output(stage), re.MULTILINE)]
+             for seconds, name in re.findall(r"^([\d.]+)s (?:call|setup) +(\S.*)$", stage.output, re.MULTILINE)]
     if times:
         say("\nSlowest tests:")
     for seconds, name in sorted(times, reverse=True)[:10]:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import re
 import subprocess
 import threading
 import time
@@ -14,6 +15,7 @@ from .record import Record, fingerprint
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LOGS = ROOT / ".build" / "test-logs"
 RECORD = ROOT / ".build" / "passed-tests"
+PROGRESS_SECONDS = 30
 
 
 class Command:
@@ -42,6 +44,20 @@ class Stage:
     @property
     def log(self) -> pathlib.Path:
         return LOGS / f"{self.name}.log"
+
+    @property
+    def output(self) -> str:
+        return self.log.read_text(errors="replace") if self.log.exists() else ""
+
+    @property
+    def is_running(self) -> bool:
+        return bool(self.began) and not self.ended.is_set()
+
+    @property
+    def progress(self) -> str:
+        """The last count of SwiftPM or pytest, and the time so far."""
+        counts = re.findall(r"^\[(\d+/\d+)\]|\[ *(\d+%)\]", self.output, re.MULTILINE)
+        return f"{self.name}: {''.join(counts[-1]) if counts else 'running'} after {minutes(time.monotonic() - self.began)}"
 
     def run(self, others: dict[str, Stage]) -> None:
         try:
@@ -83,8 +99,17 @@ def run(plan: list[Stage]) -> None:
         stage.log.unlink(missing_ok=True)
     for stage in plan:
         threading.Thread(target=stage.run, args=({each.name: each for each in plan},), daemon=True).start()
-    for stage in plan:
-        stage.ended.wait()
+    # A build can take many minutes. Its log says how far it is, and which packages the setup installs.
+    said, reported = set(), time.monotonic()
+    while not all(stage.ended.wait(0.2) for stage in plan):
+        for stage in plan:
+            for line in re.findall(r"^setup: .*\n", stage.output, re.MULTILINE) if stage.is_build and stage.is_running else []:
+                if line not in said:
+                    said.add(line)
+                    say(line.strip())
+        if time.monotonic() - reported > PROGRESS_SECONDS:
+            reported = time.monotonic()
+            say(", ".join(stage.progress for stage in plan if stage.is_running))
 
 
 def say(text: str) -> None:

@@ -1,7 +1,5 @@
 """A headless Chromium that talks to this machine alone."""
-import fcntl
 import json
-import os
 import pathlib
 import subprocess
 
@@ -20,16 +18,9 @@ QUIET = ["--disable-background-networking", "--disable-component-update", "--dis
 
 
 def install(program, *packages):
-    """Installs Debian's packages, once. Of tests that need them at the same time, one does it and the others wait."""
-    with open(places.TOOLS / "browser.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if pathlib.Path(program).exists():
-            return
-        root = [] if os.getuid() == 0 else ["sudo"]
-        subprocess.run([*root, "apt-get", "update", "-qq"], check=True, stdin=subprocess.DEVNULL, capture_output=True)
-        words = [*root, "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-qq", "-y", "--no-install-recommends", *packages]
-        done = subprocess.run(words, text=True, stdin=subprocess.DEVNULL, capture_output=True)
-        assert done.returncode == 0, (done.stdout + done.stderr)[-3000:]
+    """Installs Debian's packages, unless their program is there."""
+    if not pathlib.Path(program).exists():
+        subprocess.run([places.DEBIAN, "install", *packages], check=True, stdin=subprocess.DEVNULL)
 
 
 def prepare():

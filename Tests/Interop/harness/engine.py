@@ -37,7 +37,7 @@ class Engine:
         if ran.returncode:
             raise NoEngine(f"no container engine: {(ran.stderr.strip().splitlines() or ['?'])[-1]}")
         # The client of the distribution can build images by itself. Other clients need a plugin for this.
-        self.client = "/usr/bin/docker" if os.path.exists("/usr/bin/docker") else shutil.which("docker")
+        self.client = str(places.DAEMONS / "usr/bin/docker")
         if os.environ.get("AVIARY_ENGINE") or not self.answers():
             self.start_daemon()
         words = [[shutil.which("docker-compose") or "", ], [self.client, "compose"]]

@@ -1,12 +1,12 @@
 """Simulated hosts: network namespaces on one bridge. Each has its own address, a real sshd and its own /var/lib/aviary."""
 import os
 import pathlib
-import shutil
 import subprocess
 
+from . import places
 from .waiting import eventually
 
-SSHD = shutil.which("sshd") or "/usr/sbin/sshd"
+SSHD = places.DAEMONS / "usr/sbin/sshd"
 
 
 class NoHosts(Exception):
@@ -19,12 +19,6 @@ def run(*words, check=True, **options):
     return ran.stdout.strip()
 
 
-def missing():
-    """Returns the packages that must be installed."""
-    return [package for program, package in ((SSHD, "openssh-server"), ("ssh", "openssh-client"), ("ip", "iproute2"))
-            if not shutil.which(program)]
-
-
 class Hosts:
     """Simulated hosts with the numbers 1 to `count`. Host N has the address 10.77.K.N, and this machine has 10.77.K.254."""
 
@@ -32,12 +26,11 @@ class Hosts:
         self.folder = pathlib.Path(folder)
         if os.geteuid() != 0:
             raise NoHosts("only root can make network namespaces")
-        lacking = missing()
-        if lacking:
-            ran = subprocess.run(["apt-get", "install", "-qq", "-y", "--no-install-recommends", *lacking], text=True,
-                                 capture_output=True, timeout=200, env=dict(os.environ, DEBIAN_FRONTEND="noninteractive"))
-            if ran.returncode:
-                raise NoHosts(f"{', '.join(lacking)} cannot be installed")
+        if not SSHD.exists():
+            raise NoHosts("there is no sshd: Tests/Interop/setup.sh unpacks it")
+        # sshd needs a user of its own, which only the hosts get.
+        users = pathlib.Path("/etc/passwd").read_text()
+        (self.folder / "passwd").write_text(users if "\nsshd:" in users else users + "sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n")
         self.mark = f"av{os.getpid() % 100000}"
         self.network = f"10.77.{os.getpid() % 250}"
         self.key = self.folder / "key"
@@ -113,8 +106,9 @@ class Hosts:
         # Each host has its own mount namespace, and so its own /var/lib/aviary.
         (home / "state").mkdir(exist_ok=True)
         pathlib.Path("/var/lib/aviary").mkdir(exist_ok=True)
-        script = "".join(f"{command} && " for command in (f"mount --bind {home}/state /var/lib/aviary", *commands))
-        script += f"exec {SSHD} -D -e -f {home}/sshd_config"
+        mounts = f"mount --bind {home}/state /var/lib/aviary", f"mount --bind {self.folder}/passwd /etc/passwd"
+        script = "".join(f"{command} && " for command in (*mounts, *commands))
+        script += f"exec '{SSHD}' -D -e -f {home}/sshd_config"
         log = open(home / "sshd.log", "a")
         self.processes[number] = subprocess.Popen(
             ["ip", "netns", "exec", self.all[number], "unshare", "-m", "sh", "-c", script], stdout=log, stderr=log)

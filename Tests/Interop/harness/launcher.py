@@ -1,13 +1,16 @@
 """Runs the launcher with a home folder of its own, and reads the steps that it announces."""
+import contextlib
 import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
 
 from harness import places
+from harness.processes import started_with
 from harness.waiting import eventually
 
 STEP = re.compile(r"^\[\d+\.\d s\] (.*?)(?:  \((\d+) up to date, (?:(\d+) may fail|no quorum)\))?$")
@@ -41,9 +44,16 @@ class Launcher:
 
     def switch_off(self, servers=True):
         """Kills what runs from this home, as the loss of its machine would."""
-        home = re.escape(str(self.folder / "home"))
-        for pattern in [f"--dir {home}$", f"{home}/"][:1 + servers]:
-            eventually(lambda pattern=pattern: subprocess.run(["pkill", "-KILL", "-f", "--", pattern]).returncode, 20, "the end of its processes")
+        home = self.folder / "home"
+
+        def kill() -> bool:
+            found = [pid for pid, words in started_with(f"AVIARY_HOME={home}")
+                     if words[-2:] == ["--dir", str(home)] or servers and any(f"{home}/" in word for word in words)]
+            for pid in found:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            return not found
+        eventually(kill, 20, "the end of its processes")
 
     def copy_to(self, other):
         shutil.copytree(self.folder / "home", other.folder / "home", ignore=shutil.ignore_patterns("*.tmp"))

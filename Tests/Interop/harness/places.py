@@ -11,12 +11,18 @@ TOOLS = ROOT / ".build-interop"
 CCLIENT = TOOLS / "cclient"
 CURATOR = TOOLS / "curator"
 ZKCLI = pathlib.Path("/usr/share/zookeeper/bin/zkCli.sh")
+QUICK = ROOT / ".build" / "quick" / "debug"
+DEBIAN = INTEROP / "debian.sh"
+# The packages that debian.sh has unpacked. Tests and the programs that they start find them by PATH.
+DAEMONS = TOOLS / "daemons"
+if str(DAEMONS) not in os.environ["PATH"]:
+    os.environ["PATH"] += f":{DAEMONS}/usr/bin:{DAEMONS}/usr/sbin"
 
 
 def aviary_binary():
-    """Returns the path in AVIARY_BIN, or else the release build, or else the debug build."""
+    """Returns the path in AVIARY_BIN, or else the release build, a debug build or the quick build."""
     named = os.environ.get("AVIARY_BIN")
-    candidates = [pathlib.Path(named)] if named else [ROOT / ".build" / kind / "aviary" for kind in ("release", "debug")]
+    candidates = [pathlib.Path(named)] if named else [ROOT / ".build" / kind / "aviary" for kind in ("release", "debug", QUICK)]
     for each in candidates:
         if each.exists():
             return str(each.resolve())

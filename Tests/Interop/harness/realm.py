@@ -5,7 +5,6 @@ import os
 import signal
 import subprocess
 
-import kerberos
 import pytest
 from conformance import zkwire
 
@@ -20,13 +19,17 @@ PROVIDER = {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticati
 QUORUM = {f"quorum.auth.{key}": "true" for key in ("enableSasl", "learnerRequireSasl", "serverRequireSasl")}
 WHO_AM_I = 107
 
+# `make test` imports this module without the package, and runs no test that needs it.
+with contextlib.suppress(ImportError):
+    import kerberos
+
 
 class Realm:
     """A running KDC. It creates each principal when a test first asks for its keytab."""
 
     def __init__(self, folder):
         self.folder, self.conf = folder, folder / "krb5.conf"
-        self.environment = dict(os.environ, PATH=os.environ["PATH"] + ":/usr/sbin", KRB5_CONFIG=str(self.conf),
+        self.environment = dict(os.environ, KRB5_CONFIG=str(self.conf),
                                 KRB5_KDC_PROFILE=str(folder / "kdc.conf"), KRB5CCNAME=f"DIR:{folder}/caches")
         self.process = subprocess.Popen([places.INTEROP / "harness/programs/kdc.sh", folder, str(places.free_port()), SERVICE],
                                         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)

@@ -1,5 +1,6 @@
 """Which tests belong to a run (`--part`), and beside what each one may run (`--stage`)."""
 import pytest
+from runner.plans import listed
 
 from . import places
 
@@ -17,9 +18,9 @@ def stage(item: pytest.Function) -> str:
 
 
 def parts(items: list[pytest.Function], is_whole: bool) -> dict[pytest.Function, str]:
-    """Returns the part of each test. `first` is the first quick test without a container engine, of every second file of a folder."""
-    long = {line for line in (places.INTEROP / "long.txt").read_text().splitlines() if line and not line.startswith("#")}
-    found, files, stale = {}, set(), set(long)
+    """Returns the part of each test. first.txt and long.txt name files, functions or single cases."""
+    first, long = {name.rpartition("/")[2] for name in listed("first.txt")}, set(listed("long.txt"))
+    found, stale = {}, first | long
     for item in items:
         names = {item.path.name, f"{item.path.name}::{item.name}", f"{item.path.name}::{item.originalname}"}
         stale -= names
@@ -27,13 +28,10 @@ def parts(items: list[pytest.Function], is_whole: bool) -> dict[pytest.Function,
             found[item] = "builds"
         elif names & long or stage(item) in ("kubernetes", "alone"):
             found[item] = "long"
-        elif stage(item) == "interop" and item.path not in files:
-            found[item] = "rest" if sum(file.parent == item.path.parent for file in files) % 2 else "first"
-            files.add(item.path)
         else:
-            found[item] = "rest"
+            found[item] = "first" if names & first and stage(item) == "interop" else "rest"
     if stale and is_whole:
-        raise pytest.UsageError(f"long.txt names tests that are not there: {sorted(stale)}")
+        raise pytest.UsageError(f"first.txt or long.txt names tests that are not there: {sorted(stale)}")
     return found
 
 

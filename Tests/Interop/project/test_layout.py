@@ -1,5 +1,6 @@
 """The layout of the Python tests: what several files share is in the harness, and each test file is in the folder of its group."""
 import ast
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -29,3 +30,10 @@ def test_no_file_imports_a_test() -> None:
 
 def test_each_test_file_is_in_the_folder_of_a_group() -> None:
     assert {str(file.parent.relative_to(places.INTEROP)) for file in places.INTEROP.rglob("test_*.py")} == GROUPS
+
+
+def test_tests_install_packages_in_one_place_and_kill_nothing_by_its_name() -> None:
+    """debian.sh says what it installs. A pattern can match a process of the user."""
+    files = [file for folder in ("Tests", "bench") for file in (places.ROOT / folder).rglob("*") if file.suffix in (".py", ".sh")]
+    banned = re.compile(r"""^[^#`]*(["' ;](pkill|killall)["' ]|apt-get\W+install\W+-)""", re.MULTILINE)
+    assert [file.name for file in files if file.name != "test_layout.py" and banned.search(file.read_text())] == ["debian.sh"]

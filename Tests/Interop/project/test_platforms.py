@@ -21,7 +21,7 @@ def stages(part: str, system: str) -> dict[str, Any]:
 def test_a_mac_runs_what_needs_no_linux_and_names_the_rest(part: str) -> None:
     mac, linux = stages(part, "darwin"), stages(part, "linux")
     running = {name for name, stage in mac.items() if not stage.needs_linux}
-    assert running == {"build", "unit", "style", "smoke", *(["simulations"] if part == "all" else [])}
+    assert running == {"build", "unit", "style", "smoke", *(["optimized", "simulations"] if part == "all" else [])}
     assert all(set(mac[name].needs) <= running for name in running)
     assert mac.keys() - {"smoke"} == linux.keys()
     for name in mac.keys() - running:

@@ -82,7 +82,7 @@ def test_an_unexpected_skip_fails(inner, allowed, outcome):
 def test_the_full_run_builds_first_and_ends_with_the_tests_that_run_alone():
     plan = {stage.name: stage for stage in plans.plan("all", "linux")}
     builds = {name for name, stage in plan.items() if stage.is_build}
-    assert all(set(plan[name].needs) >= builds for name in plan.keys() - builds - {"style", "python"})
+    assert all(set(plan[name].needs) >= builds for name in plan.keys() - builds - {"style", "python", "types"})
     assert {*plan["alone"].needs, *plan["alone"].after} == plan.keys() - {"alone"}
 
 

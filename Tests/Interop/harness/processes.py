@@ -1,0 +1,13 @@
+"""Finds the processes that a test has started, also those that have left their parent."""
+import contextlib
+import pathlib
+
+
+def started_with(variable: str) -> list[tuple[int, list[str]]]:
+    """Returns the pid and the arguments of each process that has inherited this NAME=VALUE, which only the test may have set."""
+    found = []
+    for folder in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if variable.encode() in (folder / "environ").read_bytes().split(b"\0"):
+                found.append((int(folder.name), (folder / "cmdline").read_text(errors="replace").split("\0")[:-1]))
+    return found

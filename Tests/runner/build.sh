@@ -1,0 +1,34 @@
+#!/bin/sh
+# A debug build without what only a debugger or an editor needs. `make up` and the tests both call this script, because SwiftPM
+# compiles everything again when one option differs.
+#
+#     build.sh quick [OPTIONS]          into .build/quick: the program and the unit tests, without optimization
+#     build.sh simulations [OPTIONS]    into .build/simulations: the simulator and its tests, optimized, with assertions and mutants
+set -eu
+cd "$(dirname "$0")/../.."
+export AVIARY_BUILD="$1"
+folder=$PWD/.build/$1
+mkdir -p "$folder"
+shift
+# SwiftPM and Clang would keep their caches in the user's home.
+export XDG_CACHE_HOME="$PWD/.build/cache"
+set -- --scratch-path "$folder" --no-color-diagnostics -debug-info-format none "$@"
+
+if [ "$(uname)" = Linux ]; then
+    # An index of all modules would take a fifth of the time. SwiftPM needs that of the tests, and Package.swift asks for it.
+    AVIARY_TEST_INDEX=$(swift build "$@" --show-bin-path)/index/store
+    export AVIARY_TEST_INDEX
+    set -- "$@" --disable-index-store
+
+    # The 500 files of BoringSSL spend half of their time in the same headers of the C++ library, so Clang precompiles those.
+    # No header of BoringSSL may be among them: its symbols would lose their prefix.
+    clang=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)".*|\1/../../bin/clang|p')
+    precompile() { "${CC:-$clang}" -std=c++17 -fblocks -fPIC "$@" 2>/dev/null; }
+    if precompile -include-pch "$folder/library.pch" -fsyntax-only -x c++ /dev/null || {
+        printf '#include <%s>\n' algorithm array atomic functional iterator memory optional string_view utility >"$folder/library.h" &&
+            precompile -fpch-instantiate-templates -x c++-header "$folder/library.h" -o "$folder/library.pch"
+    }; then
+        set -- "$@" -Xcxx -include-pch -Xcxx "$folder/library.pch"
+    fi
+fi
+exec swift build "$@"
