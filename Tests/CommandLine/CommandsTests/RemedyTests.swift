@@ -72,7 +72,8 @@ private func unknownOptions(in code: String) -> [String] {
 
 /// Returns the commands that this code spells as plain text, outside of help texts.
 private func spelledCommands(in code: String) -> [String] {
-    let help = #"(abstract:|discussion:|help:|Help\(|shellCommand\()\s*("""(?s:.*?)"""|".*")"#
+    let help =
+        #"(abstract:|discussion:|examples =|help:|Help\(|shellCommand\()\s*("""(?s:.*?)"""|".*")"#
     return code.replacingOccurrences(of: help, with: "", options: .regularExpression)
         .components(separatedBy: "aviary ").dropFirst()
         .map { String($0.prefix { $0.isLetter || $0 == "-" }) }
