@@ -31,6 +31,10 @@ package struct ChangePlan: Equatable, Sendable {
         package var reason: String
         /// The command to type.
         package var advice: Message
+
+        package init(reason: String, advice: Message) {
+            (self.reason, self.advice) = (reason, advice)
+        }
     }
 
     /// More steps than any change of 255 servers needs, even if each one joins, leaves and

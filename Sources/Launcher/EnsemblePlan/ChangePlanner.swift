@@ -18,7 +18,8 @@ package enum ChangeDecision: Equatable, Sendable {
 /// run observes the ensemble and gets the right next step. The order of the rules makes the change
 /// safe:
 ///
-/// 1. Members that stay are started and up to date before anything is removed.
+/// 1. Members that stay are started and up to date before anything is removed, unless they are
+///    absent.
 /// 2. Servers that do not know the operator's credential restart: they would refuse all later
 ///    steps. So do servers whose settings lock the launcher out.
 /// 3. After a server has left, a write confirms the new members, the server is stopped, and its
@@ -64,6 +65,13 @@ package struct ChangePlanner: Sendable {
     private func bringBack() -> ChangeDecision? {
         let staying = committed.members.filter {
             goal.members.member($0.id) != nil && !(view.server($0.id).map(goal.leaves) ?? false)
+        }
+        // Its old address can be the reason why a server does not run.
+        for id in moved where !view.isRunning(id) {
+            guard let wanted = goal.members.member(id), !committed.isHierarchical,
+                case .step(let step) = change(id, to: wanted)
+            else { continue }
+            return .step(step)
         }
         if let id = staying.map(\.id).first(where: { !view.isRunning($0) }) {
             switch view.server(id)?.files ?? .none {
@@ -157,10 +165,13 @@ package struct ChangePlanner: Sendable {
     // MARK: 5. Remove, change and restart servers
 
     private func leaveOrChange() -> ChangeDecision? {
-        let all = leaving + demoted + moved
-        guard let id = inOrder(all, newestFirst: isShrinking && !leaving.isEmpty).first else {
-            return explainWaiting()
+        let all = inOrder(leaving + demoted + moved, newestFirst: isShrinking && !leaving.isEmpty)
+        // A server whose new address belongs to another member waits until that one has gone.
+        let free = all.first { id in
+            guard let wanted = goal.members.member(id) else { return true }
+            return !committed.members.contains { $0.id != id && $0.collides(with: wanted) }
         }
+        guard let id = free ?? all.first else { return explainWaiting() }
         guard let wanted = goal.members.member(id) else { return leave(id) }
         return change(id, to: wanted)
     }
@@ -241,16 +252,21 @@ package struct ChangePlanner: Sendable {
     /// Returns the leader for the time when `id` restarts: if possible a voter that has already
     /// restarted.
     private func successor(of id: ServerID) -> ServerID? {
-        let heirs = committed.voters.filter { $0 != id && view.isSynced($0) }
+        // Elections avoid a server of weight 0 too.
+        let heirs = committed.voters.filter {
+            $0 != id && view.isSynced($0) && committed.weights[$0] != 0
+        }
         return heirs.last { view.server($0)?.isCurrent ?? false } ?? heirs.last
     }
 
     private func tooFew(_ step: ChangeStep, _ margin: QuorumMargin) -> ChangeDecision {
         if committed.voters.count < 3 {
-            // Only an ensemble that aviary has started can grow by a command.
             let growth: Message =
                 view.servers.contains(where: \.isElsewhere)
-                ? "" : "\(run: .scale, "3"), and then the same again; or, "
+                ? ""
+                : goal.canScale
+                    ? "\(run: .scale, "3"), and then the same again; or, "
+                    : "\(run: .apply, "SPEC") with three servers, and then the same again; or, "
             return .blocked(
                 reason: committed.voters.count == 1
                     ? "server \(committed.voters[0]) is the only voting server: clients would wait "
@@ -267,7 +283,9 @@ package struct ChangePlanner: Sendable {
                 reason:
                     "to \(step.text) would leave too few servers for clients while server \(ids) "
                     + "is stopped: \(margin.text)",
-                advice: "\(run: .start, ids), and then the same again")
+                advice: goal.absent.isEmpty
+                    ? "\(run: .start, ids), and then the same again"
+                    : "\(run: .doctor), which says how to bring it back; then the same again")
         }
         return .blocked(
             reason: "to \(step.text) would leave too few servers for clients: \(margin.text)",

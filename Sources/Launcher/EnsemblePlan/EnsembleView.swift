@@ -122,6 +122,15 @@ package struct EnsembleView: Equatable, Sendable {
     /// The servers that are up to date with the leader, including the leader.
     package var synced: Set<ServerID> { Set(servers.filter(\.isSynced).map(\.id)) }
 
+    /// Whether a step changes the ensemble, and not only brings a member back, waits or tidies up.
+    package func isChange(_ step: ChangeStep) -> Bool {
+        switch step {
+        case .startJoiner(let id): committed?.member(id) == nil
+        case .add, .change, .remove, .replaceAll, .restart, .reload, .handOver: true
+        case .awaitQuorum, .start, .awaitSync, .confirm, .stop, .retire: false
+        }
+    }
+
     package func isRunning(_ id: ServerID) -> Bool { server(id)?.isRunning ?? false }
     package func isSynced(_ id: ServerID) -> Bool { server(id)?.isSynced ?? false }
 
@@ -182,6 +191,8 @@ package struct ChangeGoal: Equatable, Sendable {
     package var leavesStopped = false
     /// Members that are away, and for which the change does not wait.
     package var absent: Set<ServerID> = []
+    /// Whether `scale` can add servers; on other hosts only a spec can.
+    package var canScale = true
     /// Lets another server lead before the leader restarts, if the servers support that.
     package var handsOver = true
     /// The client ports of new servers until the ports in `members` are free.

@@ -57,6 +57,8 @@ package struct RepairPlanner: Sendable {
         case rest
         /// These servers are away, but not yet for the waiting time.
         case wait([Int])
+        /// These servers are away, but the unfinished change of a person holds their repair up.
+        case held([Int])
         /// Replace one of these servers.
         case replace([Int])
         /// Continue the attempt that another supervisor has begun.
@@ -75,16 +77,16 @@ package struct RepairPlanner: Sendable {
         guard seen.ledger.failure == nil, !seen.isLocked, let report = seen.report else {
             return .rest
         }
+        let away = seen.members.filter {
+            !report.present.contains($0) && !seen.excused.contains($0)
+        }
         if let goal = seen.openGoal {
             awaySince = [:]
-            return goal == seen.ledger.goal ? .resume : .rest
+            return goal == seen.ledger.goal ? .resume : away.isEmpty ? .rest : .held(away)
         }
         // An election is no break. During a longer pause, a server may have come and gone.
         if seen.now - lastLook > min(30, waitingTime / 3) { awaySince = [:] }
         lastLook = seen.now
-        let away = seen.members.filter {
-            !report.present.contains($0) && !seen.excused.contains($0)
-        }
         awaySince = away.reduce(into: [:]) { $0[$1] = awaySince[$1] ?? seen.now }
         let due = away.filter { seen.now - (awaySince[$0] ?? seen.now) >= waitingTime }
         guard let first = due.first else { return away.isEmpty ? .rest : .wait(away) }

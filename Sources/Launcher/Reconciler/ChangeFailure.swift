@@ -9,7 +9,7 @@ package enum ChangeFailure: Error, Sendable {
     /// The limit that a step has reached.
     package enum Limit: Equatable, Sendable {
         case timeout(seconds: Double)
-        /// The step was done this many times in a row, without effect.
+        /// The step was done this many times, without lasting effect.
         case attempts(Int)
     }
 

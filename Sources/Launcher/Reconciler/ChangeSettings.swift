@@ -18,6 +18,8 @@ package struct ChangeSettings {
     package var leavesStopped = false
     /// Members that are away, and for which the change does not wait.
     package var absent: Set<ServerID> = []
+    /// Whether the desired state differs from the record, even if no server must do anything for it.
+    package var hasEdits = false
     /// The name of the spec file in proposed commands.
     package var specFile = "SPEC"
     /// Receives progress reports.

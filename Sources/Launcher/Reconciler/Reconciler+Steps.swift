@@ -45,7 +45,7 @@ extension Reconciler {
     ) async throws -> Bool {
         do {
             return try await ask(about: id, action)
-        } catch ChangeFailure.stepFailed(let error) where !hasBegun && stepCount == 1 {
+        } catch ChangeFailure.stepFailed(let error) where !hasBegun && !mayLeave(id) {
             // Nothing has changed, and the next change must not repeat this one.
             try await store.dropDesired()
             throw error
@@ -61,7 +61,11 @@ extension Reconciler {
             case .waiting: return false
             case .notStarted(let error): throw await rollBack(id, because: .notStarted(error))
             }
-        } catch let error as LauncherError { throw ChangeFailure.stepFailed(error) }
+        } catch let error as LauncherError { throw ChangeFailure.stepFailed(error) } catch
+            where !(error is ChangeFailure) && mayLeave(id)
+        {
+            throw ChangeFailure.stepFailed(LauncherError(String(describing: error)))
+        }
     }
 
     private func reconfigure(_ step: ChangeStep, _ view: EnsembleView) async throws -> Bool {

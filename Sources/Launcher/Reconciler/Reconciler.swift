@@ -17,7 +17,7 @@ package final class Reconciler {
 
     /// Seconds with a leader and without a session, after which the launcher counts as locked out.
     private static let sessionTimeout = 5.0
-    /// The change fails when the same step was done this many times in a row without effect.
+    /// The change fails when the same step was done this many times without lasting effect.
     private static let repetitionCountMax = 10
 
     let runtime: any ServerRuntime
@@ -31,13 +31,18 @@ package final class Reconciler {
     package private(set) var stepCount = 0
     /// Whether a step is done; from then on, the change can no longer be refused as a whole.
     private(set) var hasBegun = false
+    /// Whether a step is done that did more than bring a member back.
+    private var hasChanged = false
+    private(set) var down = DownMembers()
     /// The connections of applications that the change has dropped.
     package private(set) var drops = DropCount()
     var handOverCount = 0
     var startCounts: [ServerID: Int] = [:]
     private var awaited: (step: ChangeStep, since: Double)?
-    /// The step that was done last, and how many times in a row.
-    private var repeated: (step: ChangeStep, count: Int)?
+    /// The steps that have been awaited since the last one was done, and when the latest was first.
+    private var waits: (steps: [ChangeStep], since: Double) = ([], 0)
+    /// The steps of this round that are done.
+    private var done: [ChangeStep] = []
     /// Since when the servers have had a leader, and the launcher no session.
     private var sessionlessSince: Double?
 
@@ -73,6 +78,8 @@ package final class Reconciler {
         try await store.record(view)
         try checkAccess(view)
         drops.observe(view)
+        down.observe(view)
+        goal.absent = settings.absent.union(down.leftBehind.keys)
         let adapted = runtime.adapted(goal, to: view)
         let decision = ChangePlanner.decide(view, adapted)
         let isLastRound = adapted.laterRounds.isEmpty
@@ -80,28 +87,74 @@ package final class Reconciler {
         switch decision {
         case .done where !isLastRound:
             guard try await runtime.beginNextRound() else { return .again(afterMilliseconds: 100) }
-            (handOverCount, startCounts, repeated) = (0, [:], nil)
+            (handOverCount, startCounts, done) = (0, [:], [])
             return .again(afterMilliseconds: 0)
         case .done:
             try await finish(view)
             return .done(version: view.committed?.version ?? 0)
         case .blocked(let reason, let advice):
-            if !hasBegun { try await store.dropDesired() }
-            throw ChangeFailure.blocked(reason: reason, advice: advice, hasBegun: hasBegun)
-        case .step(let step): return try await take(step, view)
+            throw try await refusal(ChangePlan.Obstacle(reason: reason, advice: advice))
+        case .step(let step):
+            if view.isChange(step), let obstacle = await obstacle(view, adapted) {
+                throw try await refusal(obstacle)
+            }
+            do { return try await take(step, view) } catch {
+                guard let id = step.server, isLeftBehind(after: error, step, view) else {
+                    throw error
+                }
+                down.leave(id, because: error)
+                awaited = nil
+                settings.tell(
+                    .note(
+                        "server \(id) is down and does not come back, so the change goes on without it"
+                    ))
+                return .again(afterMilliseconds: 0)
+            }
         }
     }
+
+    /// Returns what would stop the change later. A plan with a known obstacle takes no step.
+    private func obstacle(_ view: EnsembleView, _ goal: ChangeGoal) async -> ChangePlan.Obstacle? {
+        if !hasChanged, let obstacle = ChangePlan.make(view, goal)?.obstacle { return obstacle }
+        return await runtime.obstacle(view)
+    }
+
+    private func refusal(_ obstacle: ChangePlan.Obstacle) async throws -> ChangeFailure {
+        // An open change would be carried out by the next command, and would hold up repairs.
+        if !hasChanged { try await store.dropDesired() }
+        return .blocked(reason: obstacle.reason, advice: obstacle.advice, hasBegun: hasBegun)
+    }
+
+    /// Whether a failed step only tried to bring back a member that the change can do without.
+    private func isLeftBehind(after error: any Error, _ step: ChangeStep, _ view: EnsembleView)
+        -> Bool
+    {
+        switch error as? ChangeFailure {
+        case .serverFailed?, .stepFailed?: !view.isChange(step) && step.server.map(mayLeave) == true
+        default: false
+        }
+    }
+
+    func mayLeave(_ id: ServerID) -> Bool { runtime.mayLeaveBehind && down.mayLeave(id) }
 
     /// Returns the steps that would follow from the present state, and changes nothing.
     ///
     /// The plan is nil if no server reports the members.
     package func plan() async -> (plan: ChangePlan?, view: EnsembleView) {
         let view = await observe()
-        return (ChangePlan.make(view, runtime.adapted(goal, to: view)), view)
+        var goal = runtime.adapted(goal, to: view)
+        let whole = ChangePlan.make(view, goal)
+        if runtime.mayLeaveBehind {
+            goal.absent.formUnion(view.servers.filter(\.isUnreachable).map(\.id))
+        }
+        guard var plan = ChangePlan.make(view, goal), !plan.entries.isEmpty || plan.obstacle != nil
+        else { return (whole, view) }
+        if plan.obstacle == nil { plan.obstacle = await runtime.obstacle(view) }
+        return (plan, view)
     }
 
     /// Observes the members and the servers.
-    func observe() async -> EnsembleView {
+    package func observe() async -> EnsembleView {
         let committed = await session.committed()
         var view = await runtime.observe(committed: committed)
         view.confirmedVersion = session.confirmedVersion
@@ -144,19 +197,28 @@ package final class Reconciler {
             stepCount += 1
         }
         guard try await perform(step, view) else {
-            guard clock.now - (awaited?.since ?? begun) < settings.timeout else {
+            // A server that comes and goes lets two waits take turns. That gives them no more time.
+            if !waits.steps.contains(step) { waits = (waits.steps + [step], begun) }
+            guard clock.now - waits.since < settings.timeout else {
                 throw await giveUp(step, .timeout(seconds: settings.timeout))
             }
             settings.tell(.awaiting(step, lag: step.server.flatMap { view.server($0)?.lag }))
             return .again(afterMilliseconds: 20)
         }
-        hasBegun = true
+        (hasBegun, waits.steps) = (true, [])
+        hasChanged = hasChanged || view.isChange(step)
+        if case .change(let member) = step {
+            down.retry(member.id)
+            startCounts[member.id] = nil
+        }
         drops.performed(step, view)
         session.forgetRefusals()
         settings.tell(.ended(step, seconds: clock.now - begun))
         awaited = nil
-        let count = repeated?.step == step ? (repeated?.count ?? 0) + 1 : 1
-        repeated = (step, count)
+        // Each server that leaves needs a confirmation of its own.
+        if step.isReconfiguration { done.removeAll { $0 == .confirm } }
+        done.append(step)
+        let count = done.count { $0 == step }
         guard count < Reconciler.repetitionCountMax else {
             throw await giveUp(step, .attempts(count))
         }
@@ -186,7 +248,17 @@ package final class Reconciler {
     private func finish(_ view: EnsembleView) async throws {
         if let awaited { settings.tell(.ended(awaited.step, seconds: clock.now - awaited.since)) }
         try await store.finish()
-        for server in view.servers where goal.leaves(server) && server.isStoppedOnPurpose {
+        for (id, failure) in down.leftBehind.sorted(by: { $0.key < $1.key }) {
+            // Then the start of this server was all that there was to do.
+            guard hasChanged || settings.hasEdits else { throw failure }
+            settings.tell(
+                .note(
+                    "Server \(id) is still down: \(run: .doctor) says why. When it is back, this gives it "
+                        ++ "the change: \(run: .apply)"))
+        }
+        for server in view.servers
+        where goal.leaves(server) && server.isStoppedOnPurpose && down.leftBehind[server.id] == nil
+        {
             settings.tell(
                 .note(
                     "Server \(server.id) stays stopped, as you stopped it. Start it: "

@@ -14,6 +14,13 @@ package protocol ServerRuntime: AnyObject {
     /// Returns the goal in the form that the observed servers allow.
     func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal
 
+    /// Returns why the desired hosts, ports or folders would not work; asked before each step that
+    /// changes the ensemble.
+    func obstacle(_ view: EnsembleView) async -> ChangePlan.Obstacle?
+
+    /// Whether a change may go on without a member that was down before, and does not come back.
+    var mayLeaveBehind: Bool { get }
+
     /// Starts a server with its desired settings; with `joining`, as an observer of these members.
     func start(_ id: ServerID, joining: Membership?, _ view: EnsembleView) async throws
         -> StepOutcome
@@ -41,6 +48,10 @@ package protocol ServerRuntime: AnyObject {
 }
 
 extension ServerRuntime {
+    package func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? { nil }
+
+    package var mayLeaveBehind: Bool { false }
+
     /// A runtime whose servers cannot reload is never asked.
     package func reload(_ id: ServerID) -> StepOutcome { .waiting }
 

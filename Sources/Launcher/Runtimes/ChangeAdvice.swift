@@ -116,3 +116,14 @@ extension ChangeFailure.Limit {
         }
     }
 }
+
+extension ChangeFailure {
+    /// What has gone wrong with a server, for the end of a sentence; empty if that is unknown.
+    var cause: Message {
+        switch self {
+        case .serverFailed(_, _, let rollBack?): ": \(rollBack.account)"
+        case .stepFailed(let error): ": \(error.message)"
+        default: ""
+        }
+    }
+}

@@ -20,6 +20,7 @@ package final class ChangeApplier {
     private let settings: ChangeSettings
     private let session: EnsembleSession
     private let thread = OwnThread("change")
+    private var isGoingBack = false
 
     package convenience init(
         _ target: ChangeTarget, to desired: EnsembleSpec, _ settings: ChangeSettings
@@ -119,13 +120,31 @@ package final class ChangeApplier {
                 stepCount: stepCount, seconds: seconds, version: version, probe: felt,
                 failure: stepCount > 0 && felt.isUnanswered ? unproven : nil)
         } catch {
+            let isFailure = error is ChangeFailure && !settings.isInterrupted()
+            let view = isFailure ? await reconciler.observe() : nil
             await session.close()
             let felt = await probe.end()
             if case ChangeFailure.interrupted = error { throw ChangeInterrupted(probe: felt) }
             settings.tell(.note(Message(felt.summary)))
             guard let failure = error as? ChangeFailure else { throw error }
-            throw runtime.error(for: failure, specFile: settings.specFile)
+            let complaint = runtime.error(for: failure, specFile: settings.specFile)
+            guard !isGoingBack, let view, let back = try runtime.wayBack(view) else {
+                throw complaint
+            }
+            throw try await go(back, after: failure)
         }
+    }
+
+    /// Undoes a move that has failed, and returns the error for the user.
+    private func go(_ back: WayBack, after failure: ChangeFailure) async throws -> LauncherError {
+        let what: Message = "server \(back.server) does not work at its new address\(failure.cause)"
+        settings.tell(.note(what ++ ". It goes back"))
+        let applier = try ChangeApplier(back.target, to: back.spec, settings)
+        applier.isGoingBack = true
+        _ = try await applier.apply()
+        return LauncherError(
+            what ++ ". It serves at its old address again, and the rest of the change is given up. "
+                ++ "Correct the cause or the spec, then type the same again")
     }
 
     /// The message for a change whose test client has written nothing.

@@ -1,6 +1,8 @@
 // The one switch that makes the runtime of a change.
 
 import AviaryClient
+import AviaryRecords
+import EnsemblePlan
 package import Ensembles
 import Reconciler
 import Specs
@@ -17,6 +19,9 @@ protocol ChangeRuntime: ServerRuntime, ChangeAdvice {
     /// Begins a change; no other change can begin until `end`.
     func begin() throws
 
+    /// Returns the change that undoes a move which has failed; nil if no server is lost on its way.
+    func wayBack(_ view: EnsembleView) throws -> WayBack?
+
     /// Ends the change after success or failure.
     func end()
 
@@ -27,7 +32,16 @@ protocol ChangeRuntime: ServerRuntime, ChangeAdvice {
 extension ChangeRuntime {
     var canHandOver: Bool { true }
 
+    func wayBack(_ view: EnsembleView) throws -> WayBack? { nil }
+
     func watchLead(_ note: @escaping @Sendable () -> Void) -> LeadWatch? { nil }
+}
+
+/// The change that brings a server back to its old address, and leaves all others where they are.
+struct WayBack {
+    let server: ServerID
+    let spec: EnsembleSpec
+    let target: ChangeTarget
 }
 
 /// The ensemble that a change is about.
@@ -44,6 +58,7 @@ package enum ChangeTarget {
             let store = try FolderStore(folder, to: desired, holding: lock, tell: tell)
             let runtime = try HostedRuntime(store, binary: binary)
             runtime.dropsPlainClients = settings.dropsPlainClients
+            runtime.acceptsUnreached = settings.isOutageAccepted
             return runtime
         case .external(let authentication, let roll):
             roll?.prepare(settings)

@@ -1,5 +1,6 @@
 // Applies the rule of UpToDate.swift to all servers of an ensemble.
 
+import AviaryRecords
 package import EnsemblePlan
 package import ServerProbes
 
@@ -22,6 +23,18 @@ extension EnsembleView {
             servers[index].isSynced =
                 index == leader
                 || (isTrusted && lag.map(UpToDate.allows) ?? false)
+            // A server of another ensemble can have the same zxids. Only a leader of Aviary names its learners.
+            let id = servers[index].id
+            guard index != leader, let committed, committed.member(id) == nil,
+                let learners = figures["zk_learner_ids"],
+                !learners.split(whereSeparator: { !$0.isNumber }).contains("\(id)")
+            else { continue }
+            // An observer may follow a follower.
+            let master = ServerFigures(ProbeAddress.ask("mntr", [places[index]])[0])[
+                "zk_observer_master_id"]
+            if master == nil || master == "\(servers[leader].id)" {
+                servers[index].isSynced = false
+            }
         }
     }
 }

@@ -29,6 +29,8 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     private let tell: (Message) -> Void
     /// Joining servers that the launcher has asked the operator to start.
     private var asked: Set<ServerID> = []
+    /// Servers with a new address that have shown their id, or cannot.
+    private var checked: Set<ServerID> = []
     /// Since when a server of a roll has not answered, and whether the operator was told.
     private var silent: [ServerID: (since: Double, isSaid: Bool)] = [:]
     /// All members that were observed so far, with their addresses.
@@ -147,6 +149,32 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
         if roll != nil, let committed = view.committed { try checkMembers(committed) }
     }
 
+    /// A roll is about every server.
+    var mayLeaveBehind: Bool { roll == nil }
+
+    /// Lets each joining server show its id. Nothing else can be checked from here.
+    func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? {
+        for member in goal.members where roll == nil && view.server(member.id)?.mode != nil {
+            let present = view.committed?.member(member.id)
+            let isMoving = present?.quorum != member.quorum || present?.election != member.election
+            guard isMoving, !checked.contains(member.id) else { continue }
+            let place = place(of: present ?? member)
+            let shown = PropertiesFile(ProbeAddress.ask("conf", [place])[0] ?? "")["serverId"]?
+                .value
+            if let shown, shown != "\(member.id)" {
+                return ChangePlan.Obstacle(
+                    reason: "the server at \(place.text) has the id \(shown), not \(member.id)",
+                    advice: "the same again, after you have corrected its myid")
+            }
+            checked.insert(member.id)
+            tell(
+                "aviary cannot check \(shown == nil ? "the id of server \(member.id), nor " : "")that the "
+                    ++ "others reach server \(member.id) at the ports \(Int(member.quorum.port)) and \(Int(member.election.port))"
+            )
+        }
+        return nil
+    }
+
     /// A roll keeps the members as they are.
     func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
         var goal = goal
@@ -243,7 +271,10 @@ extension ExternalRuntime: ChangeAdvice {
                 "It does not answer there: start it, and add srvr to its 4lw.commands.whitelist"
         case let summary? where summary.mode == nil:
             remedy = "It runs, but has no leader: its log says why"
-        case _?: remedy = "It is still catching up: give it more time with --timeout"
+        case _?:
+            remedy =
+                "It is still catching up: give it more time with --timeout. Or the leader does not know "
+                ++ "it, because it has another id or belongs to another ensemble"
         }
         return (place.map { " at \($0.text)" } ?? "", remedy)
     }

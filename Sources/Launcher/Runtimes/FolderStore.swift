@@ -19,7 +19,7 @@ final class FolderStore: EnsembleStore {
     let interim: InterimPorts
     private(set) var rounds: TLSRounds
     private var nextRenewal = 0.0
-    private var lock: HeldChangeLock?
+    private(set) var lock: HeldChangeLock?
     /// Whether the desired spec is saved in the folder, and the desired spec that was saved before.
     private var isRecorded = false
     private var before: EnsembleSpec?

@@ -16,9 +16,15 @@ import SystemCalls
 final class HostedRuntime: ChangeRuntime {
     let store: FolderStore
     let access: EnsembleAccess
-    private let binary: String
+    let binary: String
     /// Whether the servers may shut out clients that still connect without TLS.
     var dropsPlainClients = false
+    /// Whether new ports may be out of reach for the other servers.
+    var acceptsUnreached = false
+    private var isProved = false
+    /// The servers that were up to date when the change began, with their addresses of that time.
+    private(set) var healthy: [ServerSpec]?
+    let mayLeaveBehind = true
     /// Until when the count of such clients waits for sessions without a connection.
     private var countDeadline: Double?
 
@@ -68,10 +74,21 @@ final class HostedRuntime: ChangeRuntime {
             record: record, desired: store.reachable, committed: committed)
     }
 
+    func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? {
+        guard !isProved else { return nil }
+        let serving = Set(view.synced.map(\.number))
+        (isProved, healthy) = (true, record.servers.filter { serving.contains($0.id) })
+        var proof = AddressProof(
+            folder, from: record, to: store.desired, serving: serving, tell: store.tell)
+        proof.acceptsUnreached = acceptsUnreached
+        return proof.obstacle
+    }
+
     func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
         var goal = goal
         goal.interimClientPorts = store.interim.clientPorts
         goal.laterRounds = store.rounds.later
+        goal.canScale = record.runtime != .ssh
         return goal
     }
 
@@ -132,7 +149,17 @@ final class HostedRuntime: ChangeRuntime {
                     ++ "date before anything is changed")
         }
         do {
-            if let joining { try server.write(toJoin: joining, in: server.fileSystem) }
+            if let joining {
+                for aside in try server.putAsideRemovedData(of: folder.identity) {
+                    store.tell("the data of the former server in this place is now in \(aside)")
+                }
+                try server.write(toJoin: joining, in: server.fileSystem)
+            } else if let committed = view.committed, let wanted = committed.member(id),
+                let own = server.members?.member(id), own.role == wanted.role, own != wanted
+            {
+                // Its address has changed while it was down.
+                try server.writeAddresses(of: committed, withPorts: true)
+            }
             _ = try ensemble.start(id.number)
         } catch {
             // A new server that never ran is no part of the ensemble.

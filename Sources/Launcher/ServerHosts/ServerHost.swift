@@ -95,11 +95,11 @@ extension ServerHost {
         [SSHHost.ownProgram.replacing("/proc/self/", with: "/proc/\(OwnProcess.id)/")] + words
     }
     package func require(_ binary: String) throws(LauncherError) {}
-    func inspect(_ path: String, measuresSpeed: Bool) -> DirectoryFacts {
+    package func inspect(_ path: String, measuresSpeed: Bool) -> DirectoryFacts {
         MachineProbe.inspect(path, measuresSpeed: measuresSpeed)
     }
     package func addresses(of host: String) -> [String]? { Probe.names(of: host) }
-    func taken(_ ports: Ports) -> [ServerFacts.TakenPort] { MachineProbe.taken(ports) }
+    package func taken(_ ports: Ports) -> [ServerFacts.TakenPort] { MachineProbe.taken(ports) }
 }
 
 extension [ServerFolder] {

@@ -35,6 +35,16 @@ extension EnsembleSpec {
         return zones.min { count($0) < count($1) }
     }
 
+    /// Returns the voter that leaves next: a dead one, else one of the fullest zone, else the last place.
+    package func nextToLeave(isServing: (ServerSpec) -> Bool) -> ServerSpec? {
+        let voters = servers.filter { !$0.isObserver }
+        func weight(_ server: ServerSpec) -> (Int, Int, Int, Int) {
+            let neighbours = voters.count { $0.zone == server.zone }
+            return (isServing(server) ? 0 : 1, neighbours, server.rank.place, server.id)
+        }
+        return voters.max { weight($0) < weight($1) }
+    }
+
     /// Returns the free spares that keep the spread in place of a server; those of its zone come first.
     package func spares(for id: Int, except usedHosts: [String]) -> [RepairSpec.Spare] {
         guard let place = servers.firstIndex(where: { $0.id == id }) else { return [] }

@@ -94,11 +94,12 @@ extension EnsembleSpec {
     package func naming(_ known: EnsembleSpec) -> EnsembleSpec {
         var spec = self
         if isCount {
-            let participants = known.servers.filter { !$0.isObserver }
+            let participants = known.servers.filter { !$0.isObserver }.sorted { $0.rank < $1.rank }
             for (place, server) in zip(spec.servers.indices, participants) {
                 spec.servers[place].id = server.id
                 spec.servers[place].host = server.host
             }
+            spec.servers.sort { $0.id < $1.id }
         }
         spec.supervise = supervise ?? known.supervise
         spec.serviceUser = serviceUser ?? known.serviceUser
@@ -115,6 +116,7 @@ extension EnsembleSpec {
             }
             let old = known.servers.first { $0.id == server.id }
             spec.servers[place].listen = server.listen ?? listen ?? old?.listen
+            spec.servers[place].succession = server.succession ?? old?.succession
         }
         return spec
     }
@@ -132,7 +134,7 @@ package struct ConfigEntry: Equatable, Sendable {
     }
 }
 
-/// The services whose port a spec leaves open: `admin`, `secureClient` and `metrics`.
+/// The ports that a spec leaves open, by their keys.
 ///
 /// An existing server keeps such a port. Two specs with the same ports are equal, whether or not they
 /// leave them open.
@@ -183,6 +185,10 @@ package struct ServerSpec: Equatable, Sendable {
     ///
     /// Every roll sets a new one, and a server that was started without it must restart.
     package var rollMark: String?
+    /// The place that the server fills; nil for a first server, and where an earlier release has not recorded it.
+    ///
+    /// The launcher sets it; a spec cannot.
+    package var succession: Succession?
     package init(
         id: Int, host: String, isObserver: Bool, ports: Ports, arePortsChosen: Bool,
         dataDir: String? = nil, dataLogDir: String? = nil, group: Int? = nil, weight: Int? = nil,

@@ -42,7 +42,7 @@ extension SpecReader {
                 secureClient: chosen["secureClient"] ?? (isTLS ? standard.secureClient : nil),
                 metrics: chosen["metrics"] ?? (hasMetrics ? standard.metrics : nil))
             drafts[index].server.openServices.names = Set(
-                Ports.services.map(\.key).filter { chosen[$0] == nil })
+                SpecParser.portKeys.filter { chosen[$0] == nil })
         }
     }
 
@@ -88,6 +88,12 @@ extension ServerSpec {
         Ports.services.contains { $0.path == service && openServices.names.contains($0.key) }
     }
 
+    /// Whether the spec leaves the port with this key open.
+    package func isOpen(_ key: String) -> Bool {
+        openServices.names.contains(key)
+            || !arePortsChosen && Ports.essential.contains { $0.key == key }
+    }
+
     /// Returns the ports of this spec for a server that runs with `old`.
     ///
     /// What the spec leaves open stays the same. `free` returns the port for a service that is new, or
@@ -95,7 +101,11 @@ extension ServerSpec {
     package func ports(
         after old: Ports, free: (WritableKeyPath<Ports, Int?>, Int) -> Int
     ) -> Ports {
-        var ports = arePortsChosen ? self.ports : old
+        var ports = self.ports
+        // A default depends on the entries above, and their edits must not move this server.
+        for (key, path) in Ports.essential where isOpen(key) {
+            ports[keyPath: path] = old[keyPath: path]
+        }
         for (key, service) in Ports.services {
             let wanted = self.ports[keyPath: service]
             ports[keyPath: service] = wanted.map { port in
@@ -109,6 +119,11 @@ extension ServerSpec {
 }
 
 extension Ports {
+    /// The ports that every server has, with their keys in a spec.
+    package static var essential: [(key: String, path: WritableKeyPath<Ports, Int>)] {
+        [("client", \.client), ("quorum", \.quorum), ("election", \.election)]
+    }
+
     /// The ports that a server can do without, with their keys in a spec.
     package static var services: [(key: String, path: WritableKeyPath<Ports, Int?>)] {
         [("admin", \.admin), ("secureClient", \.secureClient), ("metrics", \.metrics)]

@@ -25,7 +25,7 @@ extension Doctor {
             [Finding("address-lost", .error, $0.text, remedy: $0.remedy)]
         }
         let first = (lost ?? []) + automaticTLS(of: ensemble) + shadowedPorts(of: ensemble)
-        return first + examine(facts)
+        return first + peerPorts(of: ensemble, facts) + examine(facts)
             + supervision(of: ensemble) + leftovers(of: ensemble.folder)
             + unsavedRecord(of: ensemble.folder) + access(of: ensemble, facts) + (backup ?? [])
     }

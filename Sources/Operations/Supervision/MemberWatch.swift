@@ -73,7 +73,13 @@ final class MemberWatch {
                 tell("server \(id) is back, and needs no repair")
                 (away, complaint) = (away.filter { $0 != id }, nil)
             }
+        case .held(let ids):
+            away = []
+            throw LauncherError(
+                "server \(ids[0]) is away, and is not replaced while a change is unfinished. To finish "
+                    ++ "it: \(run: .apply). To give it up: \(run: .apply, "--abandon")")
         case .wait(let ids):
+            complaint = nil
             for id in ids where !away.contains(id) {
                 tell(
                     "the leader has lost server \(id). If it stays away for \(rules.waitingTime) s, aviary replaces it"

@@ -3,6 +3,8 @@ import os
 
 import pytest
 
+from harness.hosts import Hosts
+from harness.life.members import Walk
 from harness.life.steps import complete_backup, live, restore
 from harness.life.world import World
 
@@ -46,3 +48,20 @@ def test_the_backup_goes_on_when_a_new_server_has_the_lowest_byte_of_its_id(tmp_
         world.check()
     finally:
         world.end()
+
+
+def test_one_file_with_processes(seed, tmp_path):
+    Walk(seed, "process", tmp_path).live(10)
+
+
+def test_one_file_with_hosts(seed, tmp_path):
+    hosts = Hosts(tmp_path, 5)
+    try:
+        Walk(seed, "ssh", tmp_path, hosts).live(10)
+    finally:
+        hosts.close()
+
+
+@pytest.mark.machine
+def test_one_file_with_containers(seed, module_engine, tmp_path):
+    Walk(seed, "docker", tmp_path, image=module_engine.image).live(10)

@@ -55,13 +55,13 @@ private var elsewhere: EnsembleSpec {
     // Clients know the client ports of the replaced server.
     let beside = Ports(client: 46001, quorum: 46104, election: 46204, secureClient: 46301)
     #expect(fourth.ports == beside)
-    // The next server gets the other ports that the first one has freed.
+    // The other ports that the first server has freed stay those of its place.
     var next = DesiredState(
         wanted.spec, replacing: wanted.spec, formerIDs: [1], former: [elsewhere.servers[0]]
     ) { _ in true }
     try next.replace([2])
     #expect(next.spec.servers.map(\.id) == [3, 4, 5])
-    #expect(next.spec.servers.last?.ports.quorum == 46101)
+    #expect(next.spec.servers.last?.ports.quorum == 46105)
 }
 
 @Test func `a new server uses the binary that most of the others use`() throws {
@@ -153,6 +153,7 @@ private var elsewhere: EnsembleSpec {
     spec.servers[0].binary = "/a path/aviary"
     spec.servers[0].rollMark = "1f"
     spec.servers[1].group = 2
+    spec.servers[1].succession = Succession(place: 0, chosen: [.host, .quorum])
     spec.servers[1].config = [ConfigEntry(key: "tickTime", value: "500")]
     for place in spec.servers.indices { spec.servers[place].arePortsChosen = true }
     #expect(EnsembleRecord.spec(EnsembleRecord.text(of: spec), name: "made") == spec)
@@ -289,7 +290,7 @@ private var elsewhere: EnsembleSpec {
     #expect(notes == ["Another program uses port 7100, so server 1 keeps port 7000."])
 }
 
-@Test func `a member with a new id leaves the directories of the former member`() throws {
+@Test func `an entry that returns keeps its directories`() throws {
     let running = EnsembleSpec.local(name: "made", count: 2)
     var former = running.servers[0]
     (former.id, former.dataDir, former.dataLogDir) = (3, "/d/3", "/l/3")
@@ -301,5 +302,5 @@ private var elsewhere: EnsembleSpec {
     spec.servers.append(former)
     try wanted.adopt(spec)
     let new = try #require(wanted.spec.servers.last)
-    #expect(new.id == 4 && new.dataDir == nil && new.dataLogDir == "/l/new")
+    #expect(new.id == 4 && new.dataDir == "/d/3" && new.dataLogDir == "/l/new")
 }

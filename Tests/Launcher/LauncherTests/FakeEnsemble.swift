@@ -16,6 +16,14 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     var broken: ServerID?
     /// The error of every start.
     var startError: LauncherError?
+    /// Servers that cannot start.
+    var dead: Set<ServerID> = []
+    var interimClientPorts: [ServerID: UInt16] = [:]
+    /// What the checks of new addresses find.
+    var fault: ChangePlan.Obstacle?
+    /// Changes the servers before each pass.
+    var afterSleep: (inout EnsembleView) -> Void = { _ in }
+    let mayLeaveBehind = true
     /// The answer to every change of the members.
     var refusal: ErrorCode?
     var confirmedVersion: Int64?
@@ -42,12 +50,19 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
         for server in view.servers where server.isRunning && server.id != broken {
             view = view.after(.awaitSync(server.id))
         }
+        afterSleep(&view)
     }
 
     func observe(committed: Membership?) -> EnsembleView { view }
-    func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal { goal }
+    func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
+        var goal = goal
+        goal.interimClientPorts = interimClientPorts
+        return goal
+    }
+    func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? { fault }
     func start(_ id: ServerID, joining: Membership?, _ view: EnsembleView) throws -> StepOutcome {
         if let startError { throw startError }
+        if dead.contains(id) { throw LauncherError("server \(id) is dead") }
         return perform(joining == nil ? .start(id) : .startJoiner(id))
     }
     func stop(_ id: ServerID, _ view: EnsembleView) -> StepOutcome { perform(.stop(id)) }

@@ -86,3 +86,73 @@ func `a change does the same if a new reconciler takes over after any pass`(ids:
     else { return _ = Issue.record("the change went on") }
     #expect(ensemble.isDesiredSaved && ensemble.deeds == ["start-joiner 4"])
 }
+
+private func five(dead: [Int64]) -> FakeEnsemble {
+    let ensemble = FakeEnsemble(
+        running(members([1, 2, 3, 4, 5], version: 1), leader: 3, dead: dead))
+    ensemble.dead = Set(dead.map { ServerID($0) })
+    return ensemble
+}
+
+@Test func `a dead server blocks no change that a quorum can make`() async throws {
+    let ensemble = five(dead: [1])
+    for server in ensemble.view.servers { ensemble.view.update(server.id) { $0.isCurrent = false } }
+    _ = try await ensemble.reconciler(to: members([1, 2, 3, 4, 6])).run()
+    #expect(ensemble.view.committed?.members == members([1, 2, 3, 4, 6]).members)
+    #expect(ensemble.view.servers.filter { !$0.isCurrent }.map(\.id) == [ServerID(1)])
+    #expect(!ensemble.isDesiredSaved)
+}
+
+@Test func `a change that only had to start a server fails with that server`() async {
+    let ensemble = five(dead: [1])
+    #expect(await failure(ensemble.reconciler(to: members([1, 2, 3, 4, 5]))) != nil)
+    #expect(!ensemble.isDesiredSaved)
+}
+
+@Test func `a server that does not run gets its new address before it starts`() async throws {
+    let ensemble = FakeEnsemble(running(members([1, 2, 3]), leader: 3, dead: [1]))
+    let moved = Membership(version: 0, members: [member(1, place: 51), member(2), member(3)])
+    _ = try await ensemble.reconciler(to: moved).run()
+    #expect(ensemble.deeds == ["change 1", "start 1"])
+}
+
+@Test(arguments: [true, false])
+func `a plan with a known obstacle takes no step, and is not kept`(isOfAddress: Bool) async {
+    // Server 5 could leave, but then the rest would have no quorum without server 4.
+    let ensemble = five(dead: isOfAddress ? [] : [1])
+    if isOfAddress { ensemble.fault = ChangePlan.Obstacle(reason: "a port is taken", advice: "") }
+    guard case .blocked? = await failure(ensemble.reconciler(to: members([1, 3]))) else {
+        return _ = Issue.record("the change was not refused")
+    }
+    #expect(ensemble.deeds.isEmpty && !ensemble.isDesiredSaved)
+}
+
+@Test func `the timeout ends a wait for servers that push each other out`() async {
+    let ensemble = three()
+    var turn: Int64 = 0
+    ensemble.afterSleep = { view in
+        turn += 1
+        // Without an end, the reconciler would succeed after this.
+        if turn < 10_000 { view.update(ServerID(4 + turn % 2)) { $0.isSynced = false } }
+    }
+    #expect(await failure(ensemble.reconciler(to: members([1, 2, 3, 4, 5]))) != nil)
+    #expect(ensemble.now < 61)
+}
+
+@Test func `servers that move to their neighbours' ports go in the order that frees them`()
+    async throws
+{
+    let ensemble = three()
+    let moved = Membership(version: 0, members: [1, 2, 3].map { member($0, place: $0 + 1) })
+    _ = try await ensemble.reconciler(to: moved).run()
+    #expect(ensemble.deeds == ["change 3", "change 2", "change 1"])
+}
+
+@Test func `a roll lets no server of weight 0 lead`() {
+    var weighted = members([1, 2, 3, 4])
+    (weighted.groups, weighted.isHierarchical) = ([1: weighted.voters], true)
+    weighted.weights = [ServerID(4): 0]
+    var view = running(weighted, leader: 1)
+    view.update(ServerID(1)) { $0.isCurrent = false }
+    #expect(words(ChangePlan.make(view, goal(weighted))).first == "hand-over 3")
+}

@@ -92,12 +92,93 @@ func `a spec means the same ensemble after every server was replaced, some twice
     #expect(ensemble.record.servers.map(\.id) == [1, 2, 3, 5] && !ensemble.desired.isStale(file))
 }
 
-@Test func `an id of a current member always means that member`() throws {
+@Test func `a new entry with the id of a replacement is refused, with a free id`() throws {
     var ensemble = Ensemble(record: try parsed("servers: [{id: 1}, {id: 2}, {id: 3}]"))
     try ensemble.change { try $0.replace([1]) }
-    // The spec also names server 4, which has replaced server 1. So its id 1 means a new server.
-    try ensemble.change { try $0.adopt(parsed("servers: [{id: 1}, {id: 2}, {id: 3}, {id: 4}]")) }
+    let error = #expect(throws: LauncherError.self) {
+        try ensemble.change {
+            try $0.adopt(parsed("servers: [{id: 1}, {id: 2}, {id: 3}, {id: 4}]"))
+        }
+    }
+    #expect(error?.description.contains("change the id 4 in the spec to 5") == true)
+    try ensemble.change { try $0.adopt(parsed("servers: [{id: 1}, {id: 2}, {id: 3}, {id: 5}]")) }
     #expect(ensemble.record.servers.map(\.id) == [2, 3, 4, 5])
+}
+
+@Test func `an edit and its undoing reach a server on a spare host`() throws {
+    let text =
+        "runtime: ssh\nservers: [{id: 1, host: a, zone: x}, {id: 2, host: b}, {id: 3, host: c}]"
+    var ensemble = Ensemble(record: try parsed(text))
+    try ensemble.change { try $0.replace(1, on: RepairSpec.Spare(host: "s", zone: "x")) }
+    for zone in ["y", "x"] {
+        try ensemble.change {
+            try $0.adopt(parsed(text.replacing("zone: x", with: "zone: \(zone)")))
+        }
+        #expect(
+            ensemble.record.servers.last?.zone == zone && ensemble.record.servers.last?.host == "s")
+    }
+}
+
+@Test func `the deletion of an entry moves no port that another entry leaves open`() throws {
+    let entries = (1...4).map { "{id: \($0), ports: {client: \(3000 + $0)}}" }
+    var ensemble = Ensemble(record: try parsed("servers: [\(entries.joined(separator: ","))]"))
+    let before = ensemble.record.servers.dropFirst().map(\.ports)
+    try ensemble.change {
+        try $0.adopt(parsed("servers: [\(entries.dropFirst().joined(separator: ","))]"))
+    }
+    #expect(ensemble.record.servers.map(\.ports) == before)
+}
+
+@Test(arguments: [([], [3, 5, 6]), ([6], [2, 3, 5]), ([3, 5], [2, 4, 6])] as [([Int], [Int])])
+func `scale removes dead servers, then from the fullest zone, then the last places`(
+    dead: [Int], left: [Int]
+) throws {
+    let entries = zip(1...5, "aabbc").map { "{id: \($0), zone: \($1)}" }
+    var ensemble = Ensemble(record: try parsed("servers: [\(entries.joined(separator: ","))]"))
+    try ensemble.change { try $0.replace([1]) }
+    try ensemble.change {
+        $0.serving = { Set(2...6).subtracting(dead) }
+        try $0.scale(to: 3)
+    }
+    #expect(ensemble.record.servers.map(\.id) == left)
+}
+
+/// Returns an ensemble of five in which an earlier release has replaced the servers 1 and 2.
+private func earlier(_ runtime: String) throws -> (ensemble: Ensemble, file: EnsembleSpec) {
+    let entries = (1...5).map { runtime == "ssh" ? "{id: \($0), host: h\($0)}" : "{id: \($0)}" }
+    let repair = runtime == "ssh" ? "repair: {spares: [s1, s2]}\n" : ""
+    let file = try parsed(
+        "runtime: \(runtime)\n\(repair)servers: [\(entries.joined(separator: ","))]")
+    var ensemble = Ensemble(record: file)
+    for id in [1, 2] {
+        try ensemble.change {
+            guard runtime == "ssh" else { return _ = try $0.replace([id]) }
+            try $0.replace(id, on: RepairSpec.Spare(host: "s\(id)", zone: nil))
+        }
+    }
+    for index in ensemble.record.servers.indices { ensemble.record.servers[index].succession = nil }
+    return (ensemble, file)
+}
+
+@Test(arguments: ["process", "ssh", "docker"])
+func `the places of an earlier release follow from hosts and ports, or are refused`(runtime: String)
+    throws
+{
+    var (ensemble, file) = try earlier(runtime)
+    #expect(!ensemble.desired.isStale(file))
+    let whole = file
+    file.servers.removeLast(2)
+    if runtime == "docker" {
+        // A new container has neither the name nor the port of the old one.
+        let error = #expect(throws: LauncherError.self) {
+            try ensemble.change { try $0.adopt(file) }
+        }
+        #expect(error?.remedies == [Remedy(.spec)])
+        try ensemble.change { try $0.adopt(whole) }
+    }
+    try ensemble.change { try $0.adopt(file) }
+    #expect(ensemble.record.servers.map(\.id) == [3, 6, 7])
+    #expect(ensemble.record.servers.map(\.rank.place) == [3, 1, 2])
 }
 
 @Test func `the ensemble's folder stores former servers, and a note explains new ids`()
@@ -111,6 +192,7 @@ func `a spec means the same ensemble after every server was replaced, some twice
     record.servers[0].id = 5
     record.servers[0].ports.client = 46005
     record.servers[0].dataDir = nil
+    record.servers[0].succession = Succession(place: 1, chosen: [.client, .dataDir])
     record.servers.sort { $0.id < $1.id }
     try folder.save(record)
     try FileManager.default.createDirectory(
@@ -130,7 +212,7 @@ func `a spec means the same ensemble after every server was replaced, some twice
     // `up` starts the existing servers, and leaves changes of the members to `apply`.
     let found = Resumption.Found(isAnyRunning: false, hasMembers: true, hasData: { _ in true })
     let same = try Resumption(spec, record, in: folder) { _ in found }
-    #expect(same.spec == record && same.left == [])
+    #expect(SpecDifference.between(same.spec, record) == [] && same.left == [])
     let less = try Resumption(parsed("servers: [{id: 1}, {id: 3}, {id: 4}]"), record, in: folder) {
         _ in found
     }

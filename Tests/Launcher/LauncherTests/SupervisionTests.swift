@@ -98,7 +98,7 @@ import Testing
         worlds[0].seen.isLocked = true
         worlds[1].seen.openGoal = "of a person"
         worlds[2].seen.excused = [3]
-        for var world in worlds { #expect(world.after(700) == .rest) }
+        #expect(worlds.indices.map { worlds[$0].after(700) } == [.rest, .held([3]), .rest])
     }
 
     @Test func `the leadership returns later each time, and not during a change`() {

@@ -136,6 +136,8 @@ struct DesiredStateSource {
         switch ensemble {
         case .local(let folder):
             settings.specFile = spec ?? "SPEC"
+            settings.hasEdits =
+                try folder.load().map { !SpecDifference.between($0, wanted).isEmpty } ?? false
             return try ChangeApplier(
                 .hosted(folder, binary: Program.path, lock: lock), to: wanted, settings)
         case .external(let authentication, let path, _):

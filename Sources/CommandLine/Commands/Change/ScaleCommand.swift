@@ -10,9 +10,10 @@ struct ScaleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "scale", abstract: "Change the number of voting servers.",
         discussion: """
-            The newest servers leave first, so clients with a fixed list of the first servers stay \
-            connected. If the leader must leave, it hands over to another server first. To choose \
-            the servers yourself: 'aviary remove ID'
+            Servers that are down leave first, then those of the fullest zone, then the last ones. A \
+            replacement counts as the server that it replaced, so clients with a fixed list of the \
+            first servers stay connected. If the leader must leave, it hands over to another server \
+            first. To choose the servers yourself: 'aviary remove ID'
             """)
 
     @Argument(help: "The new number of voting servers.")

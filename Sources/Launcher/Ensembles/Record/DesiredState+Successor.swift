@@ -38,22 +38,6 @@ extension DesiredState {
         return (server, notes)
     }
 
-    /// Refuses a spec that gives a new server the id which a replacement has got meanwhile.
-    func checkStandIns(_ new: EnsembleSpec) throws(LauncherError) {
-        guard spec.runtime == .ssh,
-            let old = new.servers.first(where: { formerIDs.contains($0.id) }),
-            let member = spec.servers.first(where: { member in
-                member.id > old.id
-                    && new.servers.contains { $0.id == member.id && $0.host != member.host }
-            })
-        else { return }
-        throw LauncherError(
-            .wrong,
-            "server \(old.id) has left \(spec.name), and id \(member.id) belongs to the server on "
-                ++ "\(member.host). Print the present spec, and add new servers to that: \(run: .spec)"
-        )
-    }
-
     /// Returns the spare hosts for a server; a host that has had a server is none any more.
     package func spares(for id: Int) -> [RepairSpec.Spare] {
         spec.spares(for: id, except: former.map(\.host))
@@ -61,10 +45,11 @@ extension DesiredState {
 
     /// Replaces a server by a new one on a spare host, with the same ports and directories.
     package mutating func replace(_ id: Int, on spare: RepairSpec.Spare) throws(LauncherError) {
-        guard var server = spec.servers.first(where: { $0.id == id }) else { return }
+        guard let old = spec.servers.first(where: { $0.id == id }) else { return }
+        var server = old
         (server.id, server.host, server.zone) = (try nextID(), spare.host, spare.zone)
         server.listen = spec.listen
-        spec.servers = (spec.servers.filter { $0.id != id } + [server]).sorted { $0.id < $1.id }
+        insert(server, inPlaceOf: old, places)
     }
 
     private func obstacle(toKeeping port: Int) -> String? {

@@ -15,24 +15,26 @@ package struct DesiredState {
     let record: EnsembleSpec
     private let unfinished: [SpecDifference]
     /// Ids that a new server must not get; a server that comes back is a new one.
-    private var usedIDs: Set<Int>
+    var usedIDs: Set<Int>
     /// Ids of former members whose files still exist, and the specs of those servers.
     let formerIDs: [Int]
     let former: [ServerSpec]
     /// The ids of the servers that replace former members, by the id in the spec.
     ///
     /// The spec file keeps its old ids.
-    package private(set) var standIns: [Int: Int] = [:]
+    package internal(set) var standIns: [Int: Int] = [:]
     private var removedFolder = "removed"
     /// What the user must know about the adopted spec.
-    package private(set) var notes: [String] = []
+    package internal(set) var notes: [String] = []
     /// Ports of the existing servers, which a new server must not get.
-    private var usedPorts: Set<Int>
+    var usedPorts: Set<Int>
     let isPortFree: (Int) -> Bool
     /// Whether a test keeps a port for one of its servers.
     private var isPortMarked: (Int) -> Bool = { _ in false }
     /// Whether a server of the record runs.
     var isRunning: (ServerSpec) -> Bool = { _ in true }
+    /// Asks the servers of the record which of them serve clients.
+    var serving: () -> Set<Int>
 
     /// Reads the desired state from the folder of an ensemble.
     package init(_ folder: EnsembleFolder) throws {
@@ -46,6 +48,10 @@ package struct DesiredState {
         ) { !MachineProbe.isTaken($0) }
         isPortMarked = PortMarks.has
         isRunning = { ServerProcess(ServerFolder($0, of: record, in: folder.path)).pid != nil }
+        serving = {
+            let status = ManagedEnsemble(checking: record, in: folder).status()
+            return Set(status.servers.filter { $0.mode != nil }.map(\.id))
+        }
         removedFolder = folder.path + "/removed"
     }
 
@@ -57,11 +63,19 @@ package struct DesiredState {
         self.spec = spec
         self.record = record
         self.unfinished = SpecDifference.between(record, spec)
-        self.usedIDs = Set(all.map(\.id) + formerIDs)
+        self.usedIDs = Set(all.map(\.id) + all.map(\.rank.place) + formerIDs)
         self.formerIDs = formerIDs.filter { id in !all.contains { $0.id == id } }
         self.former = former
         self.usedPorts = Set(all.flatMap(\.ports.all))
         self.isPortFree = isPortFree
+        self.serving = { Set(record.servers.map(\.id)) }
+    }
+
+    /// The places of the desired servers. A server that is leaving counts as a former one.
+    var places: Places {
+        let leaving = Set(record.servers.map(\.id))
+        let left = former.filter { !leaving.contains($0.id) }
+        return Places(spec, former: left + record.servers, formerIDs: formerIDs)
     }
 
     /// What an interrupted change has left open and is still desired; the next change carries it
@@ -74,46 +88,65 @@ package struct DesiredState {
     /// How the change of members affects the number of servers that may fail.
     package var cost: MemberCost { MemberCost(from: record, to: spec) }
 
-    /// Adds servers, with ids that no server has or had, and ports next to those of the other
-    /// servers.
+    /// Adds servers, with ids that no server has or had. They fill vacant places first.
     package mutating func add(_ count: Int, isObserver: Bool) throws(LauncherError) {
-        guard spec.runtime != .ssh else {
-            throw LauncherError(
-                .misused,
-                "only a spec can say on which hosts new servers run. Add them to the spec, "
-                    ++ "then type: \(run: .apply, "SPEC")")
-        }
-        let sibling = spec.servers.first
-        var model = ServerSpec(
-            id: 0, host: sibling?.host ?? "localhost", isObserver: isObserver,
-            ports: sibling?.ports ?? Ports(place: 0), arePortsChosen: false)
-        model.listen = sibling?.listen
-        for _ in 0..<count {
-            model.zone = spec.emptiestZone
-            try add(model)
-        }
+        try checkGrowth()
+        for _ in 0..<count { try add(isObserver: isObserver) }
     }
 
-    /// Adds a new server with the settings of `model`.
-    ///
-    /// - Returns: Its place among the servers.
-    @discardableResult
-    private mutating func add(_ model: ServerSpec) throws(LauncherError) -> Int {
+    private func checkGrowth() throws(LauncherError) {
+        guard spec.runtime == .ssh else { return }
+        throw LauncherError(
+            .misused,
+            "only a spec can say on which hosts new servers run. Add them to the spec, "
+                ++ "then type: \(run: .apply, "SPEC")")
+    }
+
+    private mutating func add(isObserver: Bool) throws(LauncherError) {
+        let (sibling, places) = (spec.servers.first, places)
+        let vacant = places.vacant.first { last in
+            last.isObserver == isObserver && !record.servers.contains { $0.id == last.id }
+        }
+        var server = try newServer(
+            like: ServerSpec(
+                id: 0, host: sibling?.host ?? "localhost", isObserver: isObserver,
+                ports: sibling?.ports ?? Ports(place: 0), arePortsChosen: false))
+        server.listen = sibling?.listen
+        server.zone = vacant?.zone ?? spec.emptiestZone
+        (server.dataDir, server.dataLogDir) = (vacant?.dataDir, vacant?.dataLogDir)
+        if !isObserver { server.group = spec.servers.first { !$0.isObserver }?.group }
+        server.ports = ports(for: server, after: vacant?.ports)
+        insert(server, inPlaceOf: vacant, places)
+    }
+
+    /// Returns a server with a new id, with the settings of `model`, and with all its ports left open.
+    private mutating func newServer(like model: ServerSpec) throws(LauncherError) -> ServerSpec {
         var server = model
         server.id = try nextID()
-        server.dataDir = nil
-        server.dataLogDir = nil
-        if server.group == nil { server.group = spec.servers.first?.group }
-        server.ports = ports(server.id, like: model.ports)
-        server.arePortsChosen = true
+        (server.dataDir, server.dataLogDir) = (nil, nil)
+        server.openServices.names = Set(SpecParser.portKeys)
         server.binary = spec.sources.first.map { $0.name } ?? model.binary
         if spec.runtime == .docker {
             server.host = SpecReader.containerHost(server.id, in: spec.name)
         }
-        let place = spec.servers.count { $0.id < server.id }
+        return server
+    }
+
+    /// Makes a new server a desired one, and records its place with it.
+    mutating func insert(_ new: ServerSpec, inPlaceOf old: ServerSpec?, _ places: Places) {
+        var server = new
+        server.arePortsChosen = true
+        server.openServices.names = []
+        var chosen: Set<ServerValue> = []
+        if let old {
+            let first = places.predecessors(of: old.id).first ?? old
+            chosen = ServerValue.differing(server, old)
+                .union(old.succession?.chosen ?? ServerValue.differing(old, first))
+        }
+        server.succession = Succession(place: places.place(of: old?.id ?? new.id), chosen: chosen)
+        spec.servers.removeAll { $0.id == old?.id }
         spec.servers.append(server)
         spec.servers.sort { $0.id < $1.id }
-        return place
     }
 
     /// Returns the ids that the desired spec does not contain.
@@ -146,30 +179,40 @@ package struct DesiredState {
         return id
     }
 
-    /// Returns the first free ports next to those of the other servers, for each kind of port that
-    /// `model` has.
+    /// Returns the ports of a new server.
     ///
-    /// Ports of former servers are free again: clients with a fixed server list still look for a
-    /// server there.
-    private mutating func ports(_ id: Int, like model: Ports) -> Ports {
+    /// For each port that it leaves open, it gets that of the last server in its place if that is
+    /// free, or else the first free one next to those of the other servers. Ports of former servers
+    /// are free again: clients with a fixed server list still look for a server there.
+    mutating func ports(for server: ServerSpec, after last: Ports?) -> Ports {
         let others = (spec.servers + record.servers + former).map(\.ports)
-        let standard = Ports(place: id - 1)
-        var ports = model
-        for key in [\Ports.client, \Ports.quorum, \Ports.election] {
-            ports[keyPath: key] = freePort(
-                among: others.map { $0[keyPath: key] }, standard[keyPath: key])
+        let standard = Ports(place: server.id - 1)
+        func free(_ last: Int?, among taken: [Int], _ standard: Int) -> Int {
+            guard let last, isFree(last) else { return freePort(among: taken, standard) }
+            usedPorts.insert(last)
+            return last
         }
-        for key in [\Ports.admin, \Ports.secureClient, \Ports.metrics]
-        where model[keyPath: key] != nil {
-            let port = standard[keyPath: key] ?? ports.client
-            ports[keyPath: key] = freePort(among: others.compactMap { $0[keyPath: key] }, port)
+        var ports = server.ports
+        for (key, path) in Ports.essential where server.isOpen(key) {
+            ports[keyPath: path] = free(
+                last?[keyPath: path], among: others.map { $0[keyPath: path] },
+                standard[keyPath: path])
+        }
+        for (key, path) in Ports.services where ports[keyPath: path] != nil && server.isOpen(key) {
+            ports[keyPath: path] = free(
+                last?[keyPath: path], among: others.compactMap { $0[keyPath: path] },
+                standard[keyPath: path] ?? ports.client)
         }
         return ports
     }
 
+    private func isFree(_ port: Int) -> Bool {
+        !usedPorts.contains(port) && !isPortMarked(port) && isPortFree(port)
+    }
+
     /// Returns the port of a service that a server gets: the one in the spec, or else a free one next
     /// to those of the other servers.
-    private mutating func freePort(
+    mutating func freePort(
         _ service: KeyPath<Ports, Int?>, _ port: Int, for server: ServerSpec
     ) -> Int {
         guard server.isOpen(service) else { return port }
@@ -180,10 +223,7 @@ package struct DesiredState {
     private mutating func freePort(among taken: [Int], _ standard: Int) -> Int {
         let first = taken.min() ?? standard
         let candidates = first..<max(first + 1, min(first + 2000, 65536))
-        let free = candidates.first {
-            !usedPorts.contains($0) && !isPortMarked($0) && isPortFree($0)
-        }
-        let port = free ?? standard
+        let port = candidates.first(where: isFree) ?? standard
         usedPorts.insert(port)
         return port
     }
@@ -212,14 +252,25 @@ package struct DesiredState {
     /// - Returns: One line for each client port or directory that a new server does not take over.
     @discardableResult
     package mutating func replace(_ ids: [Int]) throws(LauncherError) -> [String] {
+        // An interrupted change can have been about to remove one of them.
+        spec.servers += leaving.filter { ids.contains($0.id) }
+        spec.servers.sort { $0.id < $1.id }
         try check(ids)
         var notes: [String] = []
         for id in ids {
-            guard let place = spec.servers.firstIndex(where: { $0.id == id }) else { continue }
-            let model = spec.servers.remove(at: place)
-            let new = try add(model)
-            let successor = successor(spec.servers[new], of: model)
-            spec.servers[new] = successor.server
+            guard let model = spec.servers.first(where: { $0.id == id }) else { continue }
+            let places = places
+            var new = try newServer(like: model)
+            // An entry that returns must find the ports of its place free.
+            let (own, used) = (places.place(of: id), usedPorts)
+            let others = former.filter {
+                places.place(of: $0.id) != own && (spec.runtime != .ssh || $0.host == model.host)
+            }
+            usedPorts.formUnion(others.flatMap(\.ports.all))
+            new.ports = ports(for: new, after: nil)
+            usedPorts = used.union(new.ports.all)
+            let successor = successor(new, of: model)
+            insert(successor.server, inPlaceOf: model, places)
             notes += successor.notes
             let old = [("dataDir", model.dataDir), ("dataLogDir", model.dataLogDir)]
                 .compactMap { key, path in path.map { "\(key) \($0)" } }
@@ -231,23 +282,27 @@ package struct DesiredState {
         return notes
     }
 
-    /// Sets the number of participants: new servers join, or the newest leave.
+    /// Sets the number of participants.
+    ///
+    /// Those that an interrupted change was about to remove stay, before new ones join.
     package mutating func scale(to count: Int) throws(LauncherError) {
-        keepLeaving(upTo: count)
-        let voters = spec.servers.filter { !$0.isObserver }.map(\.id)
-        if count > voters.count { return try add(count - voters.count, isObserver: false) }
-        try remove(Array(voters.suffix(voters.count - count)))
+        var voters: Int { spec.servers.count { !$0.isObserver } }
+        guard voters != count else { return }
+        let leaving = leaving.filter { !$0.isObserver }.sorted { $0.rank < $1.rank }
+        let serving = voters > count || !leaving.isEmpty ? serving() : []
+        spec.servers += leaving.filter { serving.contains($0.id) }.prefix(max(0, count - voters))
+        spec.servers.sort { $0.id < $1.id }
+        if voters < count { try checkGrowth() }
+        while voters < count { try add(isObserver: false) }
+        while voters > count, let next = spec.nextToLeave(isServing: { serving.contains($0.id) }) {
+            try remove([next.id])
+        }
     }
 
-    /// Keeps servers that an interrupted `scale` was about to remove, so that fewer new ones join.
-    ///
-    /// Such servers have higher ids than all that stay. Any other leaving server was removed or
-    /// replaced by name.
-    private mutating func keepLeaving(upTo count: Int) {
-        let voters = spec.servers.filter { !$0.isObserver }.map(\.id)
-        let leaving = record.servers.filter { !$0.isObserver && $0.id > voters.max() ?? 0 }
-        spec.servers += leaving.prefix(max(0, count - voters.count))
-        spec.servers.sort { $0.id < $1.id }
+    /// The servers that an interrupted change removes without a replacement.
+    private var leaving: [ServerSpec] {
+        let places = places
+        return record.servers.filter { places.member(inPlaceOf: $0.id) == nil }
     }
 
     /// Restarts all servers, or those with these ids, from another binary if one is named.
@@ -260,120 +315,6 @@ package struct DesiredState {
             if let binary { spec.servers[place].binary = binary }
             spec.servers[place].rollMark = mark
         }
-    }
-
-    /// Adopts a spec.
-    ///
-    /// If the spec leaves ports open, existing servers keep theirs and new servers get free ones.
-    package mutating func adopt(_ new: EnsembleSpec) throws(LauncherError) {
-        guard new.runtime == spec.runtime else {
-            throw LauncherError(
-                .wrong,
-                "\(spec.name) has runtime \(spec.runtime), and the spec has \(new.runtime). The "
-                    + "runtime of an ensemble cannot be changed: write runtime: \(spec.runtime)")
-        }
-        try checkHostDirectory(new)
-        let (meant, standIns) = new.renumbered(like: spec, formerIDs: formerIDs, former: former)
-        self.standIns = standIns.ids
-        try checkStandIns(meant)
-        if !new.isCount { usedIDs.formUnion(new.servers.map(\.id)) }
-        var result = try meant.completed(by: spec, notes: &notes)
-        result.ssh = new.ssh ?? spec.ssh
-        result.isCount = spec.isCount
-        result.name = spec.name
-        result.config = new.config.ordered(like: spec.config)
-        let count = spec.servers.count { !$0.isObserver }
-        for place in result.servers.indices {
-            if new.isCount, place >= count { try number(&result.servers[place]) }
-            // With an old id and an empty disk, a server would vote without the writes that it has
-            // acknowledged.
-            if formerIDs.contains(result.servers[place].id) {
-                let id = result.servers[place].id
-                // The directories hold the data of the former member.
-                let old = former.first { $0.id == id } ?? result.servers[place]
-                for directory in [\ServerSpec.dataDir, \ServerSpec.dataLogDir]
-                where old[keyPath: directory] == result.servers[place][keyPath: directory] {
-                    result.servers[place][keyPath: directory] = nil
-                }
-                try number(&result.servers[place])
-                self.standIns[id] = result.servers[place].id
-            }
-            let server = result.servers[place]
-            let old = spec.servers.first { $0.id == server.id }
-            if let old {
-                try checkDirectories(old, server)
-                result.servers[place].config = server.config.ordered(like: old.config)
-            }
-            result.servers[place].binary = old.map(\.binary) ?? spec.sources.first?.name
-            result.servers[place].rollMark = old?.rollMark
-            // The launcher cannot tell whether a port of another host is free.
-            let isElsewhere = spec.runtime == .ssh
-            if isElsewhere {
-                if let old { result.servers[place].ports = server.ports(after: old.ports) { $1 } }
-            } else if let old {
-                result.servers[place].ports = server.ports(after: old.ports) { service, port in
-                    // A port that another program uses would stop the server, so the service stays
-                    // where it is.
-                    if let former = old.ports[keyPath: service] {
-                        if isPortFree(port) { return port }
-                        notes.append(
-                            "Another program uses port \(port), so server \(server.id) keeps port "
-                                + "\(former).")
-                        return former
-                    }
-                    return freePort(service, port, for: server)
-                }
-            } else if !server.arePortsChosen {
-                result.servers[place].ports = ports(server.id, like: server.ports)
-            } else {
-                for (_, service) in Ports.services {
-                    result.servers[place].ports[keyPath: service] =
-                        server.ports[keyPath: service].map { freePort(service, $0, for: server) }
-                }
-            }
-        }
-        result.servers.sort { $0.id < $1.id }
-        spec = result
-    }
-
-    /// Gives a new id to a server that the spec only counts, or that has the id of a former member.
-    private mutating func number(_ server: inout ServerSpec) throws(LauncherError) {
-        server.id = try nextID()
-        guard spec.runtime == .docker else { return }
-        server.host = SpecReader.containerHost(server.id, in: spec.name)
-    }
-
-    private func checkDirectories(_ old: ServerSpec, _ new: ServerSpec) throws(LauncherError) {
-        guard old.dataDir != new.dataDir || old.dataLogDir != new.dataLogDir else { return }
-        throw LauncherError(
-            .wrong,
-            "the data of server \(old.id) cannot be moved while it is a member. In the spec, give "
-                + "the server with the new directory a new id instead of \(old.id): then it "
-                + "replaces server \(old.id)")
-    }
-
-    private func checkHostDirectory(_ new: EnsembleSpec) throws(LauncherError) {
-        let (old, wanted) = (spec.ssh ?? SSHSettings(), new.ssh ?? spec.ssh ?? SSHSettings())
-        guard old.directory != wanted.directory else { return }
-        throw LauncherError(
-            .wrong,
-            "the servers have their files in \(old.directory) of their hosts, but the spec "
-                ++ "says ssh, directory \(wanted.directory): files cannot be moved while the "
-                ++ "servers run. Stop them: '\(run: .down)'. Move \(old.directory)/\(spec.name) "
-                ++ "on every host. Start them: '\(run: .up, "SPEC")'")
-    }
-
-    /// Throws if the desired spec of a saved plan is not possible any more.
-    package func check(_ wanted: EnsembleSpec) throws(LauncherError) {
-        if let id = wanted.servers.map(\.id).first(where: formerIDs.contains) {
-            throw LauncherError(
-                .wrong,
-                "the plan is out of date: id \(id) belonged to a server that was removed "
-                    ++ "since, and cannot be used again. Make a new plan: "
-                    ++ "\(run: .plan, "SPEC", "--out", "FILE")")
-        }
-        var other = self
-        try other.adopt(wanted)
     }
 
     private func check(_ ids: [Int]) throws(LauncherError) {

@@ -26,9 +26,12 @@ package struct MemberCost: Sendable {
 
     private let old: Side
     private let new: Side
+    /// Whether only a spec can add servers.
+    private let needsSpec: Bool
 
     init(from old: EnsembleSpec, to new: EnsembleSpec) {
         (self.old, self.new) = (Side(old), Side(new))
+        needsSpec = new.runtime == .ssh
     }
 
     private var isLoss: Bool { new.mayFail < old.mayFail }
@@ -57,6 +60,10 @@ package struct MemberCost: Sendable {
     /// now.
     package var wayBack: Message? {
         guard isLoss, !new.isByWeight else { return nil }
-        return "To have \(old.count) voting servers again: \(run: .scale, old.count)"
+        let command: Message =
+            needsSpec
+            ? "write them into the spec, then type: \(run: .apply, "SPEC")"
+            : "\(run: .scale, old.count)"
+        return "To have \(old.count) voting servers again: \(command)"
     }
 }

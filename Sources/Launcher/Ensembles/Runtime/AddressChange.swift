@@ -1,9 +1,9 @@
 import AviaryJute
-import AviaryRecords
+package import AviaryRecords
 import Configuration
 import EnsemblePlan
 import Messages
-import ServerHosts
+package import ServerHosts
 import ServerProbes
 package import Specs
 import Storage
@@ -141,7 +141,7 @@ extension EnsembleSpec {
 
 extension ServerFolder {
     /// Also changes a proposed list, and those that the server has had to save with its data.
-    fileprivate func writeAddresses(of new: Membership) throws {
+    package func writeAddresses(of new: Membership, withPorts: Bool = false) throws {
         for folder in [path, dataDirectory] {
             for name in try fileSystem.list(folder) where name.hasPrefix("zoo.cfg.dynamic.") {
                 let file = "\(folder)/\(name)"
@@ -153,6 +153,10 @@ extension ServerFolder {
                     own.members[place].quorum.host = moved.quorum.host
                     own.members[place].election.host = moved.election.host
                     if let host = moved.client?.host { own.members[place].client?.host = host }
+                    guard withPorts else { continue }
+                    own.members[place].quorum = moved.quorum
+                    own.members[place].election = moved.election
+                    own.members[place].client = moved.client
                 }
                 let text = name.hasSuffix(".next") ? own.text : DynamicFile.text(of: own)
                 try AtomicFile.write(Array(text.utf8), to: file, in: fileSystem)

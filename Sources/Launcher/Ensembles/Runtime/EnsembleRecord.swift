@@ -40,6 +40,10 @@ package enum EnsembleRecord {
             if let priority = server.priority { lines.append("priority \(server.id) \(priority)") }
             if let group = server.group { lines.append("group \(server.id) \(group)") }
             if let weight = server.weight { lines.append("weight \(server.id) \(weight)") }
+            if let succession = server.succession {
+                let words = ["\(succession.place)"] + succession.chosen.map(\.rawValue).sorted()
+                lines.append("place \(server.id) \(words.joined(separator: " "))")
+            }
         }
         return lines.joined(separator: "\n") + "\n"
     }
@@ -103,8 +107,13 @@ package enum EnsembleRecord {
         default: break
         }
         guard words.count == 3, let id = Int(words[1]) else { return }
-        let rest = words[2]
-        if words[0] == "server" {
+        read(words[0], words[2], ofServer: id, into: &spec)
+    }
+
+    private static func read(
+        _ key: Substring, _ rest: Substring, ofServer id: Int, into spec: inout EnsembleSpec
+    ) {
+        if key == "server" {
             let fields = rest.split(separator: " ")
             let numbers = fields.dropFirst(2).compactMap { Int($0) }
             guard fields.count >= 6, numbers.count == fields.count - 2 else { return }
@@ -121,7 +130,12 @@ package enum EnsembleRecord {
             return
         }
         guard let place = spec.servers.firstIndex(where: { $0.id == id }) else { return }
-        switch words[0] {
+        switch key {
+        case "place":
+            let words = rest.split(separator: " ").map(String.init)
+            spec.servers[place].succession = words.first.flatMap { Int($0) }.map {
+                Succession(place: $0, chosen: Set(words.compactMap(ServerValue.init)))
+            }
         case "dataDir": spec.servers[place].dataDir = String(rest)
         case "dataLogDir": spec.servers[place].dataLogDir = String(rest)
         case "zone": spec.servers[place].zone = String(rest)

@@ -94,9 +94,11 @@ extension ManagedEnsemble {
                 let holder = folder.holder(of: port).map {
                     "\($0.name): '\($0.remedy)' stops it" as Message
                 }
+                // A start never changes the addresses of members.
+                let apply: Message = folder.hasBegun ? " and type \(run: .apply, "SPEC")" : ""
                 let other: Message =
                     "another program: 'ss -tanp sport = :\(port)' shows it. Stop it, or choose another "
-                    ++ "port in the spec: servers, ports, \(name). (After a connection has ended, its "
+                    ++ "port in the spec (servers, ports, \(name))\(apply). (After a connection has ended, its "
                     ++ "port stays in use for a minute)"
                 throw LauncherError(
                     "port \(port), the \(name) port of server \(server.id), is taken by "

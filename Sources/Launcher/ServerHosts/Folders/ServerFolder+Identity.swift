@@ -44,6 +44,26 @@ extension ServerFolder {
         }
     }
 
+    /// Moves the data of a removed server out of the directories that this new one takes over.
+    ///
+    /// - Returns: The folders that have that data now.
+    package func putAsideRemovedData(of ensemble: String?) throws(StorageError) -> [String] {
+        var moved: [String] = []
+        for directory in Set(directories).sorted() {
+            guard let owner = try? DataIdentity.read(in: directory, of: fileSystem),
+                owner.ensemble == ensemble, owner.server != ServerID(Int64(server.id)),
+                let version = owner.removed, try fileSystem.exists(directory + "/version-2")
+            else { continue }
+            let aside =
+                "\(directory)/removed-\(owner.server)-\(String(UInt64(bitPattern: version), radix: 16))"
+            try fileSystem.makeDirectory(aside)
+            try fileSystem.rename(directory + "/version-2", to: aside + "/version-2")
+            try fileSystem.syncDirectory(directory)
+            moved.append(aside)
+        }
+        return moved
+    }
+
     /// Deletes the mark of a removed member, so that the server can join again.
     func readmit(in fileSystem: any FileSystem) throws(StorageError) {
         for directory in directories {

@@ -218,11 +218,13 @@ package struct ServerFolder: Sendable {
 
     package static func dynamicText(of spec: EnsembleSpec) -> String {
         var lines = spec.servers.map { line(of: spec.addressed($0)) }
-        let groups = Dictionary(grouping: spec.servers.filter { $0.group != nil }) { $0.group ?? 0 }
+        // Apache ZooKeeper cannot start from a list that has an observer in a group.
+        let voters = spec.servers.filter { !$0.isObserver }
+        let groups = Dictionary(grouping: voters.filter { $0.group != nil }) { $0.group ?? 0 }
         lines += groups.map { group, servers in
             "group.\(group)=" + servers.map { String($0.id) }.joined(separator: ":")
         }
-        for server in spec.servers {
+        for server in voters {
             if let weight = server.weight { lines.append("weight.\(server.id)=\(weight)") }
         }
         return lines.sorted().joined(separator: "\n") + "\n"

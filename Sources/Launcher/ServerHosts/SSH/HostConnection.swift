@@ -232,9 +232,12 @@ package struct HostProgram {
                     + "'ssh: {binary: PATH}'")
         }
         guard result.code == 0 else {
+            let advice =
+                result.complaint.contains("No space left")
+                ? "Make room on that disk"
+                : "Add 'sudo: true' under ssh, or name a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
             throw LauncherError(
-                "\(host): the program cannot be copied to \(remotePath): \(result.complaint). Add "
-                    + "'sudo: true' under ssh, or name a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
+                "\(host): the program cannot be copied to \(remotePath): \(result.complaint). \(advice)"
             )
         }
     }

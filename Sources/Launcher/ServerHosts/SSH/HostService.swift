@@ -50,6 +50,9 @@ package struct HostService {
             if let answer = try ServiceUser.acting(on: path, work) { return answer }
             if let answer = try server(words) { return answer }
             if let answer = try locks.answer(words) { return HostMessage(words: ["ok"] + answer) }
+            if let answer = LocalPorts.shared.answer(words) {
+                return HostMessage(words: ["ok"] + answer)
+            }
             if let answer = try other(question) { return answer }
             return HostMessage(words: ["no", "failed", "unknown command \(words.first ?? "")"])
         } catch let error as StorageError {

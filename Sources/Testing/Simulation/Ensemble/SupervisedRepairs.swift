@@ -75,7 +75,7 @@ final class SupervisedRepairs: SimulatedOperator {
         )
         switch planners[owner].decide(situation, waitingTime: Self.waitingTime, budget: Self.budget)
         {
-        case .rest, .wait, .giveUp: return
+        case .rest, .wait, .held, .giveUp: return
         case .resume: break
         case .replace(let ids):
             checkReplacement(of: ids[0], seen)

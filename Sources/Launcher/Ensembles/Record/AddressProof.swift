@@ -1,0 +1,204 @@
+import AviaryRecords
+import Configuration
+package import EnsemblePlan
+package import Messages
+import ServerHosts
+package import Specs
+import Storage
+
+/// Tries each new host, port and folder of a change, before any server depends on it.
+package struct AddressProof {
+    private typealias Obstacle = ChangePlan.Obstacle
+    /// With less free space, a server would stop at its first log file.
+    private static let freeBytesMin: Int64 = 64 << 20
+    private static let again: Message = "the same again, after you have corrected that or the spec"
+
+    private let folder: EnsembleFolder
+    private let record: EnsembleSpec
+    private let desired: EnsembleSpec
+    /// The servers that are up to date.
+    private let serving: Set<Int>
+    private let tell: (Message) -> Void
+    /// Whether ports that other servers do not reach are no obstacle.
+    package var acceptsUnreached = false
+
+    /// `tell` gets a sentence for each check that cannot be made.
+    package init(
+        _ folder: EnsembleFolder, from record: EnsembleSpec, to desired: EnsembleSpec,
+        serving: Set<Int>, tell: @escaping (Message) -> Void
+    ) {
+        (self.folder, self.record, self.desired) = (folder, record, desired)
+        (self.serving, self.tell) = (serving, tell)
+    }
+
+    /// The first reason why a desired server would not work.
+    package var obstacle: ChangePlan.Obstacle? {
+        let all = ServerFolder.all(of: desired, in: folder.path)
+        let changed = all.filter { isNew($0) || isRenamed($0) || !newPorts(of: $0).isEmpty }
+        changed.connect()
+        for files in changed {
+            if !isNew(files), let problem = files.host.problem {
+                tell("the new ports of server \(files.server.id) are not checked: \(problem)")
+                continue
+            }
+            let found = ofHost(files) ?? (isNew(files) ? ofFolders(files) : nil) ?? ofPorts(files)
+            if let found { return found }
+        }
+        guard !acceptsUnreached else { return nil }
+        let peers = all.filter {
+            (isNew($0) || serving.contains($0.server.id)) && $0.host.problem == nil
+        }
+        return changed.lazy.filter { $0.host.problem == nil }.compactMap { ofNetwork($0, peers) }
+            .first
+    }
+
+    private func old(_ files: ServerFolder) -> ServerSpec? {
+        record.servers.first { $0.id == files.server.id }
+    }
+
+    private func isRenamed(_ files: ServerFolder) -> Bool {
+        old(files).map { $0.host != files.server.host } ?? false
+    }
+
+    /// Whether the server has no files on its desired host yet.
+    private func isNew(_ files: ServerFolder) -> Bool {
+        old(files) == nil || desired.runtime == .ssh && isRenamed(files)
+    }
+
+    /// Returns the ports that no server of the ensemble has on that machine; the planner knows the others.
+    private func newPorts(of files: ServerFolder) -> [Int] {
+        let here = record.servers.filter { desired.runtime != .ssh || $0.host == files.server.host }
+        let own = Set(here.flatMap(\.ports.all))
+        return files.server.ports.needed.map(\.port).filter { !own.contains($0) }
+    }
+
+    private func ofHost(_ files: ServerFolder) -> Obstacle? {
+        let (id, host) = (files.server.id, files.server.host)
+        if let problem = files.host.problem {
+            return Obstacle(reason: "server \(id) cannot start: \(problem)", advice: Self.again)
+        }
+        if desired.runtime == .docker, isRenamed(files) {
+            return Obstacle(
+                reason:
+                    "the container of server \(id) cannot get the name \(host) while it is a member",
+                advice: "the same again, after you have given that entry a new id or its old host")
+        }
+        guard desired.runtime == .process else { return nil }
+        let addresses = [host, desired.clientAddress(of: files.server) ?? host]
+        return addresses.first { !MachineProbe.isHere($0) }.map {
+            Obstacle(
+                reason: "server \(id) cannot listen at \($0): that is not this machine",
+                advice: Self.again)
+        }
+    }
+
+    private func ofPorts(_ files: ServerFolder) -> Obstacle? {
+        let (server, new) = (files.server, newPorts(of: files))
+        guard !new.isEmpty,
+            let taken = files.host.taken(server.ports).first(where: { new.contains($0.port) })
+        else { return nil }
+        let holder = files.host.isRemote ? nil : folder.holder(of: taken.port)
+        let place = files.host.isRemote ? " on \(server.host)" : ""
+        return Obstacle(
+            reason:
+                "port \(taken.port), the \(taken.name) port of server \(server.id), is taken by "
+                + (holder?.name
+                    ?? "another program\(place) ('ss -tanp sport = :\(taken.port)' shows it)"),
+            advice:
+                "the same again, after you have freed that port or chosen another one in the spec")
+    }
+
+    private func ofFolders(_ files: ServerFolder) -> Obstacle? {
+        let server = files.server
+        let place = files.host.isRemote ? " on \(server.host)" : ""
+        func obstacle(_ path: String, _ text: String) -> Obstacle {
+            Obstacle(
+                reason: "server \(server.id) cannot use \(path)\(place): \(text)",
+                advice: Self.again)
+        }
+        if let owner = files.configuredIdentity,
+            !(folder.formerIdentities + [folder.identity]).contains(owner)
+        {
+            return obstacle(
+                files.path, "a server of another ensemble, \(owner), has its files there")
+        }
+        for path in [files.dataDirectory, server.dataLogDir].compactMap(\.self) {
+            var names = path.split(separator: "/")
+            var facts = files.host.inspect(path, measuresSpeed: false)
+            if let owner = facts.identity.flatMap({ foreignOwner(of: $0, for: server) }) {
+                return obstacle(path, "it holds the data of \(owner)")
+            }
+            while !facts.exists, names.popLast() != nil {
+                facts = files.host.inspect("/" + names.joined(separator: "/"), measuresSpeed: false)
+            }
+            if !facts.isWritable {
+                return obstacle(path, "this user cannot write to \(facts.path)")
+            }
+            if let free = facts.freeBytes, free < Self.freeBytesMin {
+                return obstacle(path, "only \(free >> 20) MiB are free on its disk")
+            }
+        }
+        return nil
+    }
+
+    /// Names the owner of data that a new server can neither take over nor put aside.
+    private func foreignOwner(of place: IdentityCheck.Place, for server: ServerSpec) -> String? {
+        guard place.hasHistory, let owner = place.identity else { return nil }
+        if let other = owner.ensemble, other != folder.identity {
+            return "another ensemble, \(other)"
+        }
+        if owner.server.number == server.id || owner.removed != nil { return nil }
+        // A server that needs the ports of a leaving one starts after that one has left.
+        let isLeaving = record.servers.contains { old in
+            old.id == owner.server.number && old.ports.quorum == server.ports.quorum
+                && !desired.servers.contains { $0.id == old.id }
+        }
+        return isLeaving ? nil : "server \(owner.server)"
+    }
+
+    /// Listens at the new quorum and election ports, and lets the other servers' machines dial them.
+    private func ofNetwork(_ files: ServerFolder, _ peers: [ServerFolder]) -> Obstacle? {
+        let (server, new) = (files.server, newPorts(of: files))
+        let ports = [server.ports.quorum, server.ports.election].filter(new.contains)
+        guard let tester = files.portTester, !ports.isEmpty else { return nil }
+        let unchecked: Message = "aviary cannot check whether all servers reach server \(server.id)"
+        let keys = desired.config + server.config
+        let isEverywhere =
+            keys.last { $0.key == "quorumListenOnAllIPs" }?.value.lowercased() == "true"
+        defer { tester.stopListening() }
+        guard let problem = tester.listen(at: isEverywhere ? nil : server.host, ports: ports) else {
+            tell(unchecked)
+            return nil
+        }
+        guard problem.isEmpty else {
+            return Obstacle(
+                reason: "server \(server.id) cannot listen at \(server.host), \(problem)",
+                advice: Self.again ++ ". Behind NAT, write quorumListenOnAllIPs: true under config")
+        }
+        let others = peers.filter { $0.server.id != server.id }
+        var dials = others.dial(server.host, ports: ports).map {
+            (server, ports, $0.from, $0.results)
+        }
+        // A server that cannot call the others takes no part in their elections.
+        for other in others where files.host.isRemote && isNew(files) && !isNew(other) {
+            guard let running = old(other) else { continue }
+            let port = [running.ports.election]
+            dials.append((running, port, server, tester.dial(running.host, ports: port)))
+        }
+        if dials.contains(where: { $0.3 == nil }) { tell(unchecked) }
+        for (to, ports, from, results) in dials {
+            guard let (port, result) = zip(ports, results ?? []).first(where: { $1 != .accepted })
+            else {
+                continue
+            }
+            return Obstacle(
+                reason:
+                    "server \(from.id) on \(from.host) cannot reach port \(port) of server \(to.id) on "
+                    + "\(to.host) (\(result.text)), so an election could fail",
+                advice:
+                    "the same again, after you have corrected the firewall, DNS or the spec; or, "
+                    ++ "to go on all the same, with --accept-outage")
+        }
+        return nil
+    }
+}

@@ -1,0 +1,161 @@
+"""An operator who keeps one spec file and edits it as a person would. Nothing heals between the steps, and another client judges."""
+import copy
+import json
+import os
+import pathlib
+import random
+import re
+import signal
+import socket
+
+from .. import clients, places
+from ..hosts import Hosts
+from ..launcher import Launcher
+from ..waiting import eventually
+
+ENTRIES = (1, 2, 3, 4, 5)
+
+
+def members(addresses: str) -> dict[int, str]:
+    """Returns the line of each member, as kazoo reads it."""
+    client = clients.kazoo(addresses)
+    try:
+        client.sync("/")
+        return {int(number): line for number, line in re.findall(r"server\.(\d+)=(.*)", client.get("/zookeeper/config")[0].decode())}
+    finally:
+        clients.let_go(client)
+
+
+class Walk:
+    def __init__(self, seed: int, runtime: str, folder: pathlib.Path, hosts: Hosts | None = None, image: str | None = None) -> None:
+        self.random, self.hosts, self.aviary = random.Random(f"{runtime} {seed}"), hosts, Launcher(folder)
+        self.path = folder / "orders.yaml"
+        self.head = {"ensemble": f"walk{seed}", "runtime": runtime, "config": {"maxClientCnxns": 60}}
+        self.head |= {"ssh": hosts.login} if hosts else {"ports": places.free_port()} | ({"docker": {"image": image}} if image else {})
+        self.file = {number: self.entry(number) for number in ENTRIES}
+        self.earlier: list[dict[int, dict]] = []
+        # The id of the server at each entry, by this test's own account.
+        self.servers = {number: number for number in ENTRIES}
+        self.dead: set[int] = set()
+        self.dead_hosts: set[int] = set()
+        self.strangers: list[socket.socket] = []
+        self.lines: dict[int, str] = {}
+
+    def entry(self, number: int) -> dict:
+        return {"id": number, "role": "participant"} | ({"host": self.hosts.address(number)} if self.hosts else {})
+
+    def write(self, file: dict[int, dict]) -> pathlib.Path:
+        self.path.write_text(json.dumps(self.head | {"servers": [file[number] for number in sorted(file)]}))
+        return self.path
+
+    def rows(self) -> dict[int, dict]:
+        return {number: row for number, row in self.aviary.servers().items() if number not in self.dead}
+
+    def voters(self) -> set[int]:
+        return {number for number, line in self.lines.items() if "participant" in line}
+
+    def type(self, *words: object) -> bool:
+        """Types a command. One that fails must leave the members as they are. Every server that was healthy and stays must serve."""
+        before = self.lines
+        code, _, err = self.aviary(*words, "--timeout", 40, seconds=400)
+        print(f"aviary {' '.join(map(str, words))} -> {code}\n{self.path.read_text() if words[0] == 'apply' else ''}\n{err}", flush=True)
+        eventually(lambda: all(row["mode"] for row in self.rows().values()), 30, "all living servers", every=0.3)
+        self.lines = members(",".join(row["client"] for row in self.rows().values()))
+        assert not code or self.lines == before, "a command has failed half way"
+        assert self.lines.keys() == self.aviary.servers().keys()
+        assert len(self.voters() - self.dead) * 2 > len(self.voters())
+        return code == 0
+
+    def apply(self, file: dict[int, dict]) -> bool | None:
+        if sum(entry["role"] == "participant" for entry in file.values()) < 3:
+            return False
+        if not self.type("apply", self.write(file)):
+            assert self.dead_hosts or self.dead & self.lines.keys(), "no fault excuses this refusal"
+            return None
+        self.earlier.append(self.file)
+        self.file, kept = file, {number: self.servers[number] for number in file if number in self.servers}
+        new = sorted(self.lines.keys() - set(self.servers.values()))
+        self.servers = kept | dict(zip(sorted(file.keys() - kept.keys()), new, strict=True))
+        assert self.lines.keys() == set(self.servers.values())
+        for number, entry in file.items():
+            line = self.lines[self.servers[number]]
+            assert entry["role"] in line and line.startswith(entry.get("host", "")), (entry, line)
+
+    def delete_or_restore(self) -> bool | None:
+        number, file = self.random.choice(ENTRIES), copy.deepcopy(self.file)
+        if not file.pop(number, None):
+            file[number] = self.entry(number)
+        return self.apply(file)
+
+    def change_role(self) -> bool | None:
+        file = copy.deepcopy(self.file)
+        entry = self.random.choice(list(file.values()))
+        entry["role"] = "observer" if entry["role"] == "participant" else "participant"
+        return self.apply(file)
+
+    def change_setting(self) -> bool | None:
+        self.head["config"]["maxClientCnxns"] += 10
+        return self.apply(self.file)
+
+    def earlier_file(self) -> bool | None:
+        return self.apply(self.random.choice(self.earlier)) if self.earlier else False
+
+    def mistake(self) -> None:
+        """A misspelt host, or a port that another program has."""
+        file = copy.deepcopy(self.file)
+        entry = file[self.random.choice([number for number, server in self.servers.items() if server not in self.dead and number in file])]
+        with socket.create_server(("127.0.0.1", places.free_port())) as other:
+            is_typo = self.hosts or self.random.random() < 0.5
+            entry |= {"host": "zk.invalid"} if is_typo else {"ports": {"client": other.getsockname()[1]}}
+            assert not self.type("apply", self.write(file))
+
+    def replace(self) -> None:
+        number = self.random.choice(sorted(self.servers))
+        if self.type("replace", self.servers[number]):
+            [self.servers[number]] = self.lines.keys() - set(self.servers.values())
+        else:
+            assert number in self.dead_hosts
+        assert self.lines.keys() == set(self.servers.values())
+
+    def scale(self) -> bool | None:
+        healthy = len(self.voters() - self.dead)
+        if len(self.voters()) <= 3:
+            return False
+        assert self.type("scale", 3) and len(self.voters()) == 3 and len(self.voters() - self.dead) == min(healthy, 3)
+        self.servers = {number: server for number, server in self.servers.items() if server in self.lines}
+
+    def die(self) -> bool | None:
+        """A server dies, and cannot start again."""
+        number = self.random.choice(sorted(self.servers))
+        if self.servers[number] in self.dead or len(self.voters() - self.dead - {self.servers[number]}) * 2 <= len(self.voters()):
+            return False
+        self.kill(number)
+
+    def kill(self, number: int) -> None:
+        server = self.servers[number]
+        port = int(self.rows()[server]["client"].rpartition(":")[2])
+        self.dead.add(server)
+        if self.hosts:
+            self.dead_hosts.add(number)
+            return self.hosts.crash(number)
+        self.aviary.do("stop", server) if self.head["runtime"] == "docker" else os.kill(self.aviary.servers()[server]["pid"], signal.SIGKILL)
+        self.strangers.append(eventually(lambda: socket.create_server(("127.0.0.1", port)), 30, "the free port"))
+
+    def live(self, count: int) -> None:
+        steps = (self.delete_or_restore, self.delete_or_restore, self.change_role, self.change_setting, self.earlier_file, self.mistake,
+                 self.replace, self.replace, self.scale, self.die)
+        try:
+            self.aviary.do("up", self.write(self.file), "--detach")
+            self.lines = members(self.aviary.addresses())
+            while count:
+                count -= self.random.choice(steps)() is not False
+            leader = self.aviary.leader()
+            if len(self.voters() - self.dead - {leader}) * 2 > len(self.voters()):
+                self.kill(next(number for number, server in self.servers.items() if server == leader))
+                assert members(",".join(row["client"] for row in self.rows().values())) == self.lines
+        finally:
+            for each in self.strangers:
+                each.close()
+            for number in self.dead_hosts:
+                self.hosts.start(number)
+            self.aviary("down", "--purge")

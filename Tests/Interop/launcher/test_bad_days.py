@@ -1,0 +1,171 @@
+"""Changes of members with an old spec file, a bad address or a dead server."""
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+
+import pytest
+
+from harness import places
+from harness.launcher import Launcher, aviary  # noqa: F401  (a fixture)
+from harness.life.members import members
+from harness.ssh import write_spec
+from harness.waiting import eventually
+
+pytestmark = [pytest.mark.ours, pytest.mark.budget(300)]
+
+
+def entries(count: int) -> list[dict]:
+    return [{"id": number, "ports": {name: places.free_port() for name in ("client", "quorum", "election")}} for number in range(1, count + 1)]
+
+
+def spec(launcher: Launcher, servers: list[dict], **config: object) -> object:
+    path = launcher.folder / "orders.yaml"
+    path.write_text(json.dumps({"servers": servers, "config": {"admin.enableServer": "false", "aviary.leaderTimeoutMs": 3000, **config}}))
+    return path
+
+
+def break_server(launcher: Launcher, server: dict) -> socket.socket:
+    """Kills a server, and takes its client port."""
+    os.kill(launcher.servers()[server["id"]]["pid"], signal.SIGKILL)
+    return eventually(lambda: socket.create_server(("127.0.0.1", server["ports"]["client"])), 30, "the free port")
+
+
+def address(server: dict) -> str:
+    return f"127.0.0.1:{server['ports']['client']}"
+
+
+def test_an_entry_is_a_place(aviary, kazoo, tmp_path):  # noqa: F811
+    five = [each | {"dataDir": f"data/{each['id']}"} for each in entries(5)]
+    aviary.do("up", spec(aviary, five), "--detach")
+    kazoo(address(five[0])).create("/kept", b"1")
+    aviary.do("replace", 3)
+    aviary.do("apply", spec(aviary, five[:3]))
+    assert members(address(five[0])).keys() == {1, 2, 6}
+    aviary.do("apply", spec(aviary, five))
+    assert members(address(five[0])).keys() == {1, 2, 6, 7, 8}
+    assert (tmp_path / "data/4/myid").read_text() == "7\n" and list(tmp_path.glob("data/4/removed-4-*/version-2/log.*"))
+    assert kazoo(address(five[3])).get("/kept")[0] == b"1"
+    assert "change the id 6 in the spec to 9" in aviary("apply", spec(aviary, [*five, {"id": 6}]))[2]
+
+
+@pytest.mark.parametrize("kind", ["client", "quorum", "election", "host"])
+def test_a_bad_address_changes_nothing(aviary, kind):  # noqa: F811
+    three = entries(3)
+    aviary.do("up", spec(aviary, three), "--detach")
+    before = members(address(three[0]))
+    with socket.create_server(("127.0.0.1", places.free_port())) as other:
+        port = other.getsockname()[1]
+        three[2] |= {"host": "192.0.2.1"} if kind == "host" else {"ports": three[2]["ports"] | {kind: port}}
+        for verb in ("plan", "apply"):
+            code, out, err = aviary(verb, spec(aviary, three))
+            assert code == 1 and ("that is not this machine" if kind == "host" else f"port {port}, the {kind} port") in out + err, out + err
+    assert members(address(three[0])) == before and not (aviary.folder / "home/orders/wanted").exists()
+
+
+def test_dead_servers_block_no_change_and_leave_first(aviary):  # noqa: F811
+    five = entries(5)
+    aviary.do("up", spec(aviary, five), "--detach")
+    with break_server(aviary, five[0]), break_server(aviary, five[1]):
+        code, _, err = aviary("apply", spec(aviary, five, maxClientCnxns=200))
+        assert code == 0 and "Server 1 is still down" in err, err
+        code, _, err = aviary("apply", spec(aviary, five[:3], maxClientCnxns=200))
+        assert code == 1 and "Nothing was changed" in err and len(members(address(five[2]))) == 5, err
+        aviary.do("scale", 4)
+    assert members(address(five[2])).keys() == {1, 3, 4, 5}
+    aviary.do("start", 1)
+    assert "maxClientCnxns=200" in (aviary.folder / "home/orders/1/zoo.cfg").read_text()
+
+
+def test_a_server_whose_port_is_taken_moves_while_it_is_down(aviary, kazoo):  # noqa: F811
+    three = entries(3)
+    aviary.do("up", spec(aviary, three), "--detach")
+    with break_server(aviary, three[0]):
+        assert "aviary apply" in aviary("start", 1)[2]
+        three[0]["ports"] = entries(1)[0]["ports"]
+        aviary.do("apply", spec(aviary, three))
+    aviary.do("kill", 2)
+    kazoo(address(three[0])).create("/served")
+
+
+def test_a_blocked_port_is_found_before_a_server_votes_and_by_the_doctor(machines, launcher, tmp_path):
+    def firewall(verb: str, number: int) -> None:
+        machines.inside(number, "iptables", verb, "INPUT", "-p", "tcp", "--dport", "2888", "-j", "DROP")
+    path = tmp_path / "orders.yaml"
+    launcher("up", write_spec(machines, path, (1, 2, 3)), "--detach")
+    launcher("leader", "move", 1)
+    before = members(f"{machines.address(1)}:2181")
+    for number in (2, 4):
+        firewall("-A", number)
+    try:
+        for servers in ((1, 2, 3, 4), {1: 1, 2: 2, 3: 4}):
+            assert f"cannot reach port 2888 of server {max(servers)}" in launcher("apply", write_spec(machines, path, servers), code=1)
+            assert members(f"{machines.address(1)}:2181") == before
+        ran = subprocess.run([places.aviary_binary(), "doctor", "--json", "--dir", tmp_path / "home"], text=True, capture_output=True)
+        [found] = [each for each in json.loads(ran.stdout) if each["code"] == "port-unreachable"]
+        assert found["server"] == 2 and "0 may fail" in found["text"]
+        launcher("apply", write_spec(machines, path, (1, 2, 3, 4)), "--accept-outage")
+    finally:
+        for number in (2, 4):
+            firewall("-D", number)
+    listen = f"import socket, sys; s = socket.create_server(('{machines.address(3)}', 2888)); print(flush=True); sys.stdin.read()"
+    with subprocess.Popen(["ip", "netns", "exec", machines.all[3], sys.executable, "-c", listen], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
+        other.stdout.readline()
+        ran = subprocess.run([places.aviary_binary(), "doctor", "--dir", tmp_path / "home"], text=True, capture_output=True)
+    assert "another program has the quorum port of server 3" in ran.stdout, ran.stdout
+
+
+def test_the_launcher_need_not_reach_the_ports_between_servers(machines, launcher, tmp_path):
+    rule = "INPUT", "-s", f"{machines.network}.254", "-p", "tcp", "-m", "multiport", "--dports", "2888,3888", "-j", "DROP"
+    for number in machines.all:
+        machines.inside(number, "iptables", "-A", *rule)
+    try:
+        launcher("up", write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), "--detach")
+        launcher("apply", write_spec(machines, tmp_path / "orders.yaml", {1: 1, 2: 2, 3: 4}))
+        launcher("doctor")
+    finally:
+        for number in machines.all:
+            machines.inside(number, "iptables", "-D", *rule)
+
+
+def test_a_stranger_on_a_new_host_stays_as_it_is(machines, launcher, tmp_path):
+    launcher("up", write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), "--detach")
+    theirs = machines.state(4) / "orders/4/zoo.cfg"
+    theirs.parent.mkdir(parents=True)
+    theirs.write_text("aviary.ensemble=orders.0123456789abcdef\n")
+    assert "a server of another ensemble" in launcher("apply", write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3, 4)), code=1)
+    assert theirs.read_text() == "aviary.ensemble=orders.0123456789abcdef\n"
+
+
+def test_a_move_that_fails_goes_back(machines, launcher, kazoo, tmp_path):
+    path = tmp_path / "orders.yaml"
+    launcher("up", write_spec(machines, path, (1, 2, 3)), "--detach")
+    kazoo(f"{machines.address(1)}:2181").create("/kept", b"1")
+    # No check finds that the log of the new server cannot be opened.
+    (machines.state(4) / "orders/3/server.log").mkdir(parents=True)
+    said = launcher("apply", write_spec(machines, path, {1: 1, 2: 2, 3: 4}), code=1)
+    assert "It serves at its old address again" in said, said
+    assert members(f"{machines.address(1)}:2181")[3].startswith(f"{machines.address(3)}:2888:3888:participant")
+    assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"1"
+    shutil.rmtree(machines.state(4) / "orders/3")
+    launcher("apply", path)
+
+
+def test_a_dead_host_blocks_no_setting_and_no_repair(machines, launcher, tmp_path):
+    path = tmp_path / "orders.yaml"
+
+    def with_repair(config: str) -> object:
+        write_spec(machines, path, (1, 2, 3), config)
+        path.write_text(path.read_text() + f"repair: {{after: 15s, spares: [{machines.address(4)}]}}\n")
+        return path
+    launcher("up", with_repair("tickTime: 500"), "--detach")
+    machines.crash(1)
+    try:
+        launcher("apply", with_repair("tickTime: 500, maxClientCnxns: 200"))
+        eventually(lambda: members(f"{machines.address(2)}:2181").keys() == {2, 3, 4}, 150, "the repair", every=1)
+        eventually(lambda: "no changes" in launcher("plan", path), 60, "the end of the repair", every=1)
+    finally:
+        machines.start(1)
