@@ -122,6 +122,23 @@ def test_ensemble_shrinks_to_one_server_and_grows_again(dynamic, kazoo, under_te
     assert rest.exists("/really-alone")
 
 
+def test_the_lowest_id_returns_after_its_election_port_has_changed(dynamic, kazoo):
+    ensemble, _ = dynamic()
+    ensemble[1].kill()
+    host, quorum, _, rest = ensemble.lines[1].split(":", 3)
+    change(kazoo(ensemble.addresses(3)), joining=f"server.1={host}:{quorum}:{places.free_port()}:{rest}")
+    ensemble[1].start().wait_serving()
+
+
+@pytest.mark.ours
+@pytest.mark.parametrize(("role", "group"), [("observer", "1:2:3"), ("participant", "1:2:3:9")])
+def test_a_group_has_only_participants(dynamic, kazoo, role, group):
+    ensemble, _ = dynamic()
+    lines = [f"server.{number}={line.replace('participant', role if number == 1 else 'participant')}" for number, line in ensemble.lines.items()]
+    with pytest.raises(errors.BadArgumentsError):
+        kazoo(ensemble.addresses(3)).reconfig(joining=None, leaving=None, new_members=",".join([*lines, f"group.1={group}"]))
+
+
 def test_roles_and_addresses_change(dynamic, kazoo):
     ensemble, _ = dynamic()
     # The session must live until server 3 serves again at its new ports.

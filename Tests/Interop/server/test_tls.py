@@ -9,7 +9,7 @@ import time
 
 import pytest
 from kazoo.client import KazooClient
-from kazoo.exceptions import InvalidACLError, NoAuthError
+from kazoo.exceptions import AuthFailedError, InvalidACLError, NoAuthError
 from kazoo.security import ACL, Id, Permissions, make_acl
 
 from harness import admin, clients, places, trees
@@ -78,6 +78,14 @@ def test_certificate_gives_the_same_identity_as_in_apache_zookeeper(secure, auth
             one.create("/bad", b"", acl=[make_acl("x509", "no name", all=True)])
     assert seen[0] == seen[1]
     assert seen[0][0][0] == "x509" and "CN=heron" in seen[0][0][1]
+
+
+def test_add_auth_with_x509_needs_a_certificate_and_keeps_the_session(secure, authority, client):
+    server, port = secure()
+    one = client(port, authority.client)
+    assert one.add_auth("x509", "ignored") and one.exists("/")
+    with pytest.raises(AuthFailedError):
+        client(server.client_port, use_ssl=False).add_auth("x509", "CN=heron")
 
 
 def test_client_without_a_required_certificate_is_refused(secure, authority, under_test):

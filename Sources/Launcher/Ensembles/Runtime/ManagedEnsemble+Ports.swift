@@ -91,6 +91,13 @@ extension ManagedEnsemble {
                         "port \(port), the \(name) port of server \(server.id), can only be opened by "
                             + "root. Choose a port above 1023 in the spec: servers, ports, \(name)")
                 }
+                if let other = spec.servers[..<place].first(where: { $0.ports.all.contains(port) })
+                {
+                    throw LauncherError(
+                        .wrong,
+                        "servers \(other.id) and \(server.id) both have port \(port). On one machine, "
+                            + "each server needs ports of its own, also at another address")
+                }
                 let holder = folder.holder(of: port).map {
                     "\($0.name): '\($0.remedy)' stops it" as Message
                 }

@@ -31,6 +31,12 @@ struct ContainerIdentity {
                     + "volume, or set ZOO_MY_ID=\(stored) if this is server \(stored)")
         }
         if let found, !ids.isEmpty, !isAlone, !ids.contains(found.id) {
+            guard !hasAgreedMembers || stored == nil else {
+                throw ContainerProblems(
+                    "server \(found.id) was removed from its ensemble: the members in its volume are "
+                        + "\(list(ids)), and that list counts. To join again, start it with an empty volume"
+                )
+            }
             throw ContainerProblems(
                 "this is server \(found.id) (id from \(found.source)), which is not among the "
                     + "servers (\(list(ids))). Add server.\(found.id)=HOST:2888:3888;2181, or "

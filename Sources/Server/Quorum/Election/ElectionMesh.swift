@@ -29,6 +29,8 @@ struct ElectionMesh {
     struct Peer {
         /// The addresses in its greeting; used only if no configuration lists the server.
         var ownEndpoints: [Endpoint] = []
+        /// The port at which it has just asked for a call, if the members have given it another one.
+        var formerEndpoint: Endpoint?
         /// The link to the server, once both ends know each other's id.
         var link: LinkID?
         /// When the present link was adopted.
@@ -56,7 +58,7 @@ struct ElectionMesh {
         var redialDelay = ElectionMesh.redialDelay.lowerBound
     }
 
-    private struct Stranger {
+    struct Stranger {
         let link: LinkID
         var stream = FrameStream()
         /// When the link is closed if no greeting has arrived.
@@ -68,7 +70,7 @@ struct ElectionMesh {
     private var servers: [LinkID: ServerID] = [:]
     private var streams: [LinkID: FrameStream] = [:]
     /// Accepted links without a greeting, oldest first.
-    private var strangers: [Stranger] = []
+    var strangers: [Stranger] = []
     private var events: [Event] = []
     var callers = CallerCheck()
 
@@ -110,7 +112,7 @@ struct ElectionMesh {
         context.effects.add(.electionSend(link, FrameStream.frame { suspicion.write(to: &$0) }))
     }
 
-    private mutating func dial(_ server: ServerID, _ context: inout PeerContext) {
+    mutating func dial(_ server: ServerID, _ context: inout PeerContext) {
         guard let peer = peers[server], peer.link == nil, peer.dialing == nil,
             context.now >= peer.nextDial
         else { return }
@@ -124,10 +126,18 @@ struct ElectionMesh {
             peers[server]?.waiting = nil
             return
         }
+        dial(server, at: endpoint, &context)
+        if endpoints.count > 1 {
+            peers[server]?.dialDeadline = context.now + context.addressPatience
+        }
+    }
+
+    private mutating func dial(
+        _ server: ServerID, at endpoint: Endpoint, _ context: inout PeerContext
+    ) {
         let link = context.newLink()
         peers[server]?.dialing = link
-        peers[server]?.dialDeadline =
-            endpoints.count > 1 ? context.now + context.addressPatience : nil
+        peers[server]?.dialDeadline = nil
         servers[link] = server
         context.effects.add(.electionDial(link, server, endpoint))
     }
@@ -136,7 +146,7 @@ struct ElectionMesh {
         context.member(server)?.electionEndpoints ?? peers[server]?.ownEndpoints ?? []
     }
 
-    private func isAnywhere(_ server: ServerID, _ context: PeerContext) -> Bool {
+    func isAnywhere(_ server: ServerID, _ context: PeerContext) -> Bool {
         context.member(server) != nil || peers[server]?.ownEndpoints.isEmpty == false
     }
 
@@ -160,6 +170,7 @@ struct ElectionMesh {
         }
         peers[server]?.dialing = nil
         peers[server]?.failedAddresses = 0
+        peers[server]?.formerEndpoint = nil
         peers[server]?.isUnproven = true
         if server > me, peers[server]?.link != nil || callers.isBusy(with: server) {
             // The server has dialed us in the meantime. If we asked for a call now, it would
@@ -185,6 +196,12 @@ struct ElectionMesh {
         guard peers[server]?.dialing == link else { return }
         peers[server]?.dialing = nil
         if dialNextAddress(server, &context) { return }
+        // A server that was down when its port changed listens at the old one. That port counts only
+        // once for each request, because another server can get it later.
+        if let former = peers[server]?.formerEndpoint {
+            peers[server]?.formerEndpoint = nil
+            return dial(server, at: former, &context)
+        }
         delayDial(server, context)
         if peers[server]?.link == nil { events.append(.unreachable(server)) }
     }
@@ -305,6 +322,10 @@ struct ElectionMesh {
             // The server asks for a call, so it no longer has any earlier link.
             context.effects.add(.electionClose(link))
             drop(server, &context)
+            let known = endpoints(of: server, context)
+            peers[server]?.formerEndpoint = call.greeting.endpoints.first { own in
+                !known.contains(own) && known.contains { $0.host == own.host }
+            }
             peers[server]?.nextDial = 0
             dial(server, &context)
         }
@@ -344,46 +365,6 @@ struct ElectionMesh {
             }
         } catch {
             drop(server, &context)
-        }
-    }
-
-    // MARK: Time
-
-    /// Returns the time for the next call of `hitDeadline`.
-    ///
-    /// A delayed dial counts only if a frame waits for the server and an address is known. The
-    /// address of a former member is not.
-    func nextDeadline(isLooking: Bool, _ context: PeerContext) -> Int64? {
-        var earliest = strangers.map(\.deadline).min()
-        for (_, peer) in peers where peer.dialing != nil {
-            guard let deadline = peer.dialDeadline else { continue }
-            earliest = min(earliest ?? deadline, deadline)
-        }
-        guard isLooking else { return earliest }
-        for (server, peer) in peers
-        where peer.link == nil && peer.dialing == nil && peer.waiting != nil
-            && isAnywhere(server, context)
-        {
-            earliest = min(earliest ?? peer.nextDial, peer.nextDial)
-        }
-        return earliest
-    }
-
-    mutating func hitDeadline(isLooking: Bool, _ context: inout PeerContext) {
-        while let first = strangers.first, context.now >= first.deadline {
-            strangers.removeFirst()
-            context.effects.add(.electionClose(first.link))
-        }
-        for server in peers.keys.sorted() {
-            guard let link = peers[server]?.dialing, let deadline = peers[server]?.dialDeadline,
-                context.now >= deadline
-            else { continue }
-            context.effects.add(.electionClose(link))
-            dialFailed(link, &context)
-        }
-        guard isLooking else { return }
-        for server in peers.keys.sorted() where peers[server]?.waiting != nil {
-            dial(server, &context)
         }
     }
 }

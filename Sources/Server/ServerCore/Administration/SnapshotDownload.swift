@@ -31,8 +31,10 @@ package struct SnapshotRefusal: Error {
 package final class SnapshotDownload {
     fileprivate let tree: FrozenTree
     fileprivate var answer: SnapshotAnswer
+    fileprivate let startedAt: Int64
 
-    fileprivate init(_ tree: FrozenTree, _ answer: SnapshotAnswer) {
+    fileprivate init(_ tree: FrozenTree, _ answer: SnapshotAnswer, startedAt: Int64) {
+        self.startedAt = startedAt
         self.tree = tree
         self.answer = answer
     }
@@ -65,7 +67,7 @@ extension Replica {
         log(.info, "Snapshotting: \(lastZxid) for \(administrator(caller))")
         let answer = SnapshotAnswer(
             zxid: lastZxid, trailer: database.snapshotTrailer, slices: [header.copyBytes()])
-        return SnapshotDownload(FrozenTree(tree), answer)
+        return SnapshotDownload(FrozenTree(tree), answer, startedAt: now.monotonicMilliseconds)
     }
 
     /// Makes the next slice of a snapshot; returns the snapshot after the last one, else nil.
@@ -87,6 +89,7 @@ extension Replica {
         if progress == .complete { slice.writeSnapshotEnd() }
         download.answer.slices.append(slice.copyBytes())
         guard progress == .complete else { return nil }
+        metrics.record(.snapshottime, now.monotonicMilliseconds - download.startedAt)
         download.answer.isSaved = save(download.answer)
         return download.answer
     }

@@ -16,6 +16,9 @@ extension Replica {
             if packet.scheme == "ensemble", settings.access.providers.contains(.ensemble) {
                 guard isNameOfEnsemble(packet.auth) else { return close(connection) }
                 added = []
+            } else if packet.scheme == "x509" {
+                // The handshake has proved all that a certificate can prove.
+                added = connection.credentials.contains { $0.scheme == "x509" } ? [] : nil
             } else {
                 added = access.authenticate(
                     scheme: packet.scheme ?? "", authentication: packet.auth,

@@ -101,6 +101,11 @@ extension Replica {
                 "This server has no data. It does not vote until the leader has sent a copy. (An "
                     + "empty directory is no new database: db.autocreate=false.) If a disk is not "
                     + "mounted: stop the server, mount the disk, start it again")
+        } else if report.wasEmpty, membership.voters.count > 1, membership.isVoter(quorum.myID) {
+            log(
+                .info,
+                "This server starts empty. If another one has data, this one votes only after a leader "
+                    + "has sent a copy. Until then, the others must be a majority without it")
         }
         var peer = QuorumPeer(
             settings: quorum, membership: membership, lastSeen: lastSeenMembership,

@@ -136,7 +136,11 @@ extension Replica {
         case .persistFounding(let founding): try disk.persist(founding)
         case .append(let proposals):
             if !isPrimary {
-                metrics.add(.learnerProposalReceivedCount, proposals.count)
+                // An observer gets only commits.
+                if case .observing = role {
+                } else {
+                    metrics.add(.learnerProposalReceivedCount, proposals.count)
+                }
                 received(proposals)
             }
             appendToLog(proposals.map { LogEntry(zxid: $0.zxid, bytes: $0.bytes) })

@@ -116,6 +116,14 @@ extension Preparation {
             state.explain("reconfig: \(refusal)")
             throw .badArguments
         }
+        func strays(_ members: Membership) -> Set<ServerID> {
+            Set(members.groups.values.joined()).subtracting(members.voters)
+        }
+        // Apache ZooKeeper cannot read such a list.
+        if let id = strays(next).subtracting(strays(state.lastSeen)).min() {
+            state.explain("reconfig: server \(id) is in a group, but is no participant")
+            throw .badArguments
+        }
         guard next.voters.count >= state.voterCountMin else {
             state.explain(
                 "reconfig: \(next.voters.count) voters, but \(state.voterCountMin) are needed"
