@@ -24,7 +24,7 @@ install() {
     [ ${#missing[@]} != 0 ] || return 0
     echo "setup: installing with apt-get, as root: ${missing[*]}"
     as_root apt-get update -qq
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}" >"$tools/apt.log" 2>&1 ||
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends --no-remove "${missing[@]}" >"$tools/apt.log" 2>&1 ||
         { tail -n 40 "$tools/apt.log" >&2; exit 1; }
 }
 

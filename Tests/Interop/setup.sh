@@ -45,9 +45,10 @@ system_packages() {
         # The hosts of `runtime: ssh` are namespaces, and torture parts servers.
         openssh-client iptables iproute2 procps
         # The tests of `make release` make and read an rpm and an image, and install packages on a clean system.
-        rpm skopeo busybox-static fakeroot ca-certificates debootstrap
+        rpm skopeo fakeroot ca-certificates debootstrap
     )
     command -v javac >/dev/null || wanted+=(default-jdk-headless)
+    command -v busybox >/dev/null || wanted+=(busybox-static)
     Tests/Interop/debian.sh install "${wanted[@]}"
     Tests/Interop/debian.sh unpack openssh-server prometheus krb5-kdc krb5-admin-server krb5-user
 }

@@ -10,9 +10,11 @@ export AVIARY_BUILD="$1"
 folder=$PWD/.build/$1
 mkdir -p "$folder"
 shift
-# SwiftPM and Clang would keep their caches in the user's home.
+# SwiftPM and Clang would keep their caches and records in the user's home.
 export XDG_CACHE_HOME="$PWD/.build/cache"
-set -- --scratch-path "$folder" --no-color-diagnostics -debug-info-format none "$@"
+# It would also make a folder for settings there. Settings that the user has, also those of git, must stay in force.
+[ -e "$HOME/.swiftpm" ] || [ -e "$HOME/.config/git" ] || export XDG_CONFIG_HOME="${XDG_CONFIG_HOME:-$XDG_CACHE_HOME/settings}"
+set -- --scratch-path "$folder" --security-path "$XDG_CACHE_HOME/security" --no-color-diagnostics -debug-info-format none "$@"
 
 if [ "$(uname)" = Linux ]; then
     # An index of all modules would take a fifth of the time. SwiftPM needs that of the tests, and Package.swift asks for it.
