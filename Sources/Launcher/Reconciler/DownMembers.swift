@@ -11,6 +11,8 @@ struct DownMembers {
     private var down: Set<ServerID>?
     /// The members that did not come back, each with the failure.
     private(set) var leftBehind: [ServerID: any Error] = [:]
+    /// The members that have been started with their old settings, too.
+    var restored: Set<ServerID> = []
     private var members = Membership(version: 0, members: [])
     private var ids: Set<ServerID> = []
 

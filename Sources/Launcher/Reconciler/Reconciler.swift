@@ -102,12 +102,7 @@ package final class Reconciler {
                 guard let id = step.server, isLeftBehind(after: error, step, view) else {
                     throw error
                 }
-                down.leave(id, because: error)
-                awaited = nil
-                settings.tell(
-                    .note(
-                        "server \(id) is down and does not come back, so the change goes on without it"
-                    ))
+                await goOn(without: id, after: error)
                 return .again(afterMilliseconds: 0)
             }
         }
@@ -133,6 +128,20 @@ package final class Reconciler {
         case .serverFailed?, .stepFailed?: !view.isChange(step) && step.server.map(mayLeave) == true
         default: false
         }
+    }
+
+    /// Leaves a member behind, unless its old settings may still bring it back.
+    private func goOn(without id: ServerID, after error: any Error) async {
+        (awaited, waits.steps) = (nil, [])
+        let rollBack =
+            if case ChangeFailure.serverFailed(_, _, let done) = error { done } else {
+                await runtime.rollBack(id)
+            }
+        // If it comes back now, the new settings are the cause, and its restart ends the change.
+        if case .restored? = rollBack?.result, down.restored.insert(id).inserted { return }
+        down.leave(id, because: error)
+        settings.tell(
+            .note("server \(id) is down and does not come back, so the change goes on without it"))
     }
 
     func mayLeave(_ id: ServerID) -> Bool { runtime.mayLeaveBehind && down.mayLeave(id) }

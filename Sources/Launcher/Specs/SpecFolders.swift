@@ -34,6 +34,14 @@ extension SpecReader {
             note("\(what) must begin with /" + (isHere ? "" : ": it is on another host"), at: node)
             return nil
         }
+        let isWord = ["true", "false", "on", "off", "yes", "no", "none", "auto"].contains(
+            path.lowercased())
+        guard !isWord, !path.prefix(while: { $0 != "/" }).contains(":") else {
+            note(
+                "\(what) must be a folder of this machine, such as ./data. For none, remove the key",
+                at: node)
+            return nil
+        }
         guard !path.hasPrefix("$"), let absolute = folders.absolute(path) else {
             note("\(what) must begin with / or ~/, or be relative to the spec", at: node)
             return nil

@@ -6,6 +6,8 @@ package struct Succession: Equatable, Sendable {
     package var place: Int
     /// The values in which the launcher had to depart from the entry, such as the host of a spare.
     package var chosen: Set<ServerValue>
+    /// For a former server: whether it has left without a successor.
+    package var isVacated = false
 
     package init(place: Int, chosen: Set<ServerValue> = []) {
         (self.place, self.chosen) = (place, chosen)

@@ -114,7 +114,7 @@ final class MemberWatch {
         var what = "the replacement that another supervisor has begun"
         if case .replace(let ids) = decision {
             what =
-                try replace(oneOf: ids, ensemble, in: &desired)
+                try replace(oneOf: ids, ensemble, present: seen.report?.present ?? [], in: &desired)
                 + ", because the leader has not heard it for \(rules.waitingTime) s"
             ledger.begin(EnsembleRecord.text(of: desired.spec), now: seen.wallTime)
             try folder.save(ledger)
@@ -153,7 +153,8 @@ final class MemberWatch {
 
     /// Edits the desired state, and returns the edit in words.
     private func replace(
-        oneOf ids: [Int], _ ensemble: ManagedEnsemble, in desired: inout DesiredState
+        oneOf ids: [Int], _ ensemble: ManagedEnsemble, present: Set<Int>,
+        in desired: inout DesiredState
     ) throws -> String {
         for server in ensemble.servers where ids.contains(server.server.id) {
             let id = server.server.id
@@ -167,12 +168,21 @@ final class MemberWatch {
                 let host = host(of: spare, ensemble.spec)
                 host.connect()
                 guard host.problem == nil else { continue }
-                try desired.replace(id, on: spare)
+                var tried = desired
+                try tried.replace(id, on: spare)
+                let proof = AddressProof(
+                    folder, from: ensemble.spec, to: tried.spec, serving: present
+                ) { _ in }
+                if let obstacle = proof.obstacle {
+                    tell("the spare host \(spare.host) is not used: \(obstacle.reason)")
+                    continue
+                }
+                desired = tried
                 return "a new server on \(spare.host) replaces server \(id)"
             }
         }
         throw LauncherError(
-            "server \(ids[0]) stays away, and is not replaced: there is no free spare host that answers "
+            "server \(ids[0]) stays away, and is not replaced: there is no free spare host that works "
                 ++ "and keeps the spread over the zones. Type: \(run: .doctor)")
     }
 

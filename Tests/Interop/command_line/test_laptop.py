@@ -45,6 +45,7 @@ def test_a_project_neither_serves_nor_purges_the_ensemble_of_another(aviary, kaz
     assert typed(aviary, "aviary up zookeeper.yaml -d", one)[0] == 0
     client = kazoo(aviary.addresses())
     client.create("/mine", b"kept")
+    assert str(one) in typed(aviary, "aviary apply zookeeper.yaml", two)[1]
     for line in ("up zookeeper.yaml -d", "down zookeeper.yaml --purge", "down -e zookeeper.yaml --purge"):
         code, said = typed(aviary, f"aviary {line}", two)
         assert code == 1 and f"belongs to another project, {one}/zookeeper.yaml" in said, said
@@ -83,6 +84,7 @@ def test_a_spec_can_be_a_pipe(aviary, tmp_path):  # noqa: F811
         code, said = typed(aviary, line, tmp_path)
         assert code == 0, f"{line}: {said}"
     assert aviary.status()["ensemble"] == "local" and not (tmp_path / "home/local/spec").exists()
+    assert typed(aviary, f"{spec} | aviary down - --purge", tmp_path)[0] == 64
     code, said = typed(aviary, "yes | aviary check -", tmp_path)
     assert code == 65 and "larger than 2 MiB" in said, said
 

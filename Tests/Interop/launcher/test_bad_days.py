@@ -50,6 +50,8 @@ def test_an_entry_is_a_place(aviary, kazoo, tmp_path):  # noqa: F811
     assert (tmp_path / "data/4/myid").read_text() == "7\n" and list(tmp_path.glob("data/4/removed-4-*/version-2/log.*"))
     assert kazoo(address(five[3])).get("/kept")[0] == b"1"
     assert "change the id 6 in the spec to 9" in aviary("apply", spec(aviary, [*five, {"id": 6}]))[2]
+    aviary.do("down", "--purge")
+    assert not list(tmp_path.glob("data/[45]/**/log.*"))
 
 
 @pytest.mark.parametrize("kind", ["client", "quorum", "election", "host"])
@@ -78,6 +80,13 @@ def test_dead_servers_block_no_change_and_leave_first(aviary):  # noqa: F811
     assert members(address(five[2])).keys() == {1, 3, 4, 5}
     aviary.do("start", 1)
     assert "maxClientCnxns=200" in (aviary.folder / "home/orders/1/zoo.cfg").read_text()
+
+
+def test_a_stopped_server_keeps_its_program_if_the_new_one_fails(aviary):  # noqa: F811
+    aviary.do("up", spec(aviary, entries(3)), "--detach")
+    os.kill(aviary.servers()[1]["pid"], signal.SIGKILL)
+    code, _, err = aviary("roll", 1, "--binary", shutil.which("false"))
+    assert code == 1 and "runs again with its old settings" in err, err
 
 
 def test_a_server_whose_port_is_taken_moves_while_it_is_down(aviary, kazoo):  # noqa: F811

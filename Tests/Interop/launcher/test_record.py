@@ -181,7 +181,7 @@ def test_a_replaced_host_that_returns_loses_its_server(start, machines, two):
     finally:
         machines.boot(1)
     assert machines.processes_of(1) and "server-left-over" in codes(first)
-    assert "id 4 belongs to" in refusal(first, "apply", write_spec(machines, spec, {1: 1, 2: 2, 3: 3, 4: 5, 5: 6}), code=65)
+    assert "Nothing was changed" in refusal(first, "apply", write_spec(machines, spec, {1: 1, 2: 2, 3: 3, 4: 5, 5: 6}))
     first.do("supervise", "--detach")
     eventually(lambda: not machines.processes_of(1) and "server-left-over" not in codes(first), 30, "the clean-up")
     assert list(machines.state(1).glob("orders/removed/1-*/data/version-2/*"))
@@ -257,6 +257,8 @@ def test_growing_after_a_replacement_gives_no_id_twice(two, tmp_path):
     aviary.do("up", spec, "--detach")
     aviary.do("replace", 1)
     spec.write_text("servers: [{id: 1}, {id: 2}, {id: 3}, {id: 4}, {id: 5}]\n")
+    assert "change the id 4 in the spec to 6" in refusal(aviary, "apply", spec, code=65)
+    spec.write_text(spec.read_text().replace("id: 4", "id: 6"))
     aviary.do("apply", spec)
     assert [each["id"] for each in aviary.ready()["servers"]] == [2, 3, 4, 5, 6]
     assert "no changes" in aviary.do("plan", spec)

@@ -23,6 +23,7 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     var fault: ChangePlan.Obstacle?
     /// Changes the servers before each pass.
     var afterSleep: (inout EnsembleView) -> Void = { _ in }
+    var afterRollBack: () -> Void = {}
     let mayLeaveBehind = true
     /// The answer to every change of the members.
     var refusal: ErrorCode?
@@ -69,7 +70,9 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     func restart(_ id: ServerID, _ view: EnsembleView) -> StepOutcome { perform(.restart(id)) }
     func retire(_ id: ServerID, _ view: EnsembleView) -> StepOutcome { perform(.retire(id)) }
     func rollBack(_ id: ServerID) -> RollBack? {
+        if dead.contains(id) { return RollBack(account: "it is dead", result: .unchanged) }
         deeds.append("roll-back \(id)")
+        afterRollBack()
         return RollBack(account: "it ended", result: .restored)
     }
 

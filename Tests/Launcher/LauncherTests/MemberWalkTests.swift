@@ -143,11 +143,7 @@ private struct Walk {
             return false
         }
         #expect(ensemble.view.committed?.members == (try wanted.membership()).members, "\(story)")
-        for var server in record.servers
-        where !wanted.servers.contains(where: { $0.id == server.id }) {
-            server.succession = server.succession ?? Succession(place: server.id)
-            former.append(server)
-        }
+        former += record.servers.filter { old in !wanted.servers.contains { $0.id == old.id } }
         record = EnsembleRecord.spec(EnsembleRecord.text(of: wanted), name: wanted.name)
         #expect(healthy.count * 2 > record.servers.count { !$0.isObserver }, "\(story)")
         return true

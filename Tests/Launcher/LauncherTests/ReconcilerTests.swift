@@ -156,3 +156,16 @@ func `a plan with a known obstacle takes no step, and is not kept`(isOfAddress: 
     view.update(ServerID(1)) { $0.isCurrent = false }
     #expect(words(ChangePlan.make(view, goal(weighted))).first == "hand-over 3")
 }
+
+@Test func `a stopped server that only its new settings break is not left behind`() async {
+    let ensemble = FakeEnsemble(running(members([1, 2, 3]), leader: 3, dead: [1]))
+    ensemble.broken = ServerID(1)
+    ensemble.afterRollBack = { [unowned ensemble] in
+        ensemble.view = ensemble.view.after(.awaitSync(ServerID(1)))
+        ensemble.view.update(ServerID(1)) { $0.isCurrent = false }
+    }
+    var settings = ChangeSettings()
+    settings.hasEdits = true
+    #expect(await failure(ensemble.reconciler(to: members([1, 2, 3]), settings)) != nil)
+    #expect(ensemble.deeds == ["start 1", "roll-back 1", "restart 1", "roll-back 1"])
+}

@@ -23,6 +23,8 @@ func `a folder starts at the spec or at the home`(path: String, absolute: String
     ("servers: [{id: 1, dataDir: $HOME/zk}]", "must begin with / or ~/"),
     ("runtime: ssh\nservers: [{id: 1, dataLogDir: ~/zk}]", "it is on another host"),
     ("servers: [{id: 1, dataDir: d}, {id: 2, dataDir: /team/shop/d}]", "the same directory"),
+    ("backup: false\nservers: 3", "For none, remove the key"),
+    ("backup: s3://bucket/zk\nservers: 3", "a folder of this machine"),
     ("name: shop\nservers: 3", "did you mean ensemble?"),
     ("tickTime: 500\nservers: 3", "write config: {tickTime: …}"),
     ("observers: 2\nservers: 3", "role: observer"),

@@ -219,3 +219,11 @@ func `the places of an earlier release follow from hosts and ports, or are refus
     #expect(less.spec.servers.map(\.id) == [2, 3, 4, 5])
     #expect(less.left.map(\.text) == ["server 2 leaves"])
 }
+
+@Test func `a server that was only removed gets no stand-in`() throws {
+    var (ensemble, file) = try earlier("process")
+    try ensemble.change { try $0.remove([3]) }
+    file.servers.removeLast()
+    try ensemble.change { try $0.adopt(file) }
+    #expect(ensemble.record.servers.map(\.id) == [4, 6, 7, 8])
+}

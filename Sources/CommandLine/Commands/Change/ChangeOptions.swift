@@ -81,6 +81,7 @@ struct ChangeOptions: ParsableArguments {
         let lock = try HeldChangeLock(folder)
         var desired = try DesiredState(folder)
         try await edit(&desired, folder)
+        for note in desired.notes { Program.note(note) }
         desired.noteCarriedAlong(folder)
         var source = DesiredStateSource(desired.spec, in: folder, holding: lock)
         source.wayBack = desired.cost.wayBack

@@ -33,6 +33,8 @@ struct DesiredStateSource {
     private var lock: HeldChangeLock?
     /// The spec file to remember after the change, for an ensemble of this machine.
     private var specFile: String?
+    /// Whether the user has named the ensemble, too.
+    private var isNamed = false
     /// Whether this continues an interrupted change, which may have changed the clients' addresses.
     private(set) var isContinued = false
     /// The command that restores what the change costs; shown after the change.
@@ -106,10 +108,12 @@ struct DesiredStateSource {
                     authentication: try options.authentication(), spec: path,
                     credential: options.credential), spec)
         case .process, .docker, .ssh:
+            if options.ensemble.name == nil {
+                try SpecFile.checkName(spec.name, of: path, in: home)
+            }
             let folder = try home.find(options.ensemble.name ?? spec.name, namedIn: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
-            if options.ensemble.name == nil { SpecFile.noteOtherProject(of: folder, than: path) }
             Doctor.noteBackupFolder(of: spec)
             if isExclusive { try folder.correctLogin(from: spec) }
             let lock = try lock(folder)
@@ -125,6 +129,7 @@ struct DesiredStateSource {
             self.init(desired.spec, in: folder, holding: lock)
             unrecordedLeaving = nil
             specFile = NamedFile.isPassing(path) ? nil : Files.absolute(path)
+            isNamed = options.ensemble.name != nil
             wayBack = desired.cost.wayBack
         }
     }
@@ -215,7 +220,7 @@ struct DesiredStateSource {
     func noteSpecFile() {
         guard case .local(let folder) = ensemble else { return }
         if let specFile {
-            try? folder.rememberSpecFile(specFile)
+            try? SpecFile.remember(specFile, in: folder, isNamed: isNamed)
         } else if let note = folder.specStanding?.note(ensemble: folder.name) {
             Program.note(note)
         }

@@ -29,6 +29,7 @@ struct DownCommand: ParsableCommand {
         try Program.run {
             var found = try ensemble.find(name)
             if purge, let file = name ?? ensemble.name, file != found.folder.name {
+                try SpecFile.requireName(file, unless: false)
                 try SpecFile.refuseOtherProject(
                     of: found.folder, than: file,
                     anyway: Remedy(.down, ["--ensemble", found.folder.name, "--purge"]))

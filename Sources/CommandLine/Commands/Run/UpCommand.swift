@@ -146,7 +146,7 @@ struct UpCommand: AsyncParsableCommand {
             try SpecFile.refuseOtherProject(
                 of: folder, than: spec, anyway: Remedy(.up, words + (detach ? ["--detach"] : [])))
         }
-        SpecFile.noteOtherProject(of: folder, than: spec)
+        try SpecFile.checkName(folder.name, of: spec, in: ensemble.place.home)
     }
 
     /// Makes the ensemble that was started last the current one.
@@ -171,12 +171,7 @@ struct UpCommand: AsyncParsableCommand {
         defer { folder.noteNewRecord() }
         let started = try chosen.start()
         try CertificateKeeper(folder) { Program.note($0) }.renew()
-        if let spec,
-            ensemble.name != nil
-                || folder.specOfOtherProject(than: spec).flatMap({ FileStatus($0) }) == nil
-        {
-            try folder.rememberSpecFile(spec)
-        }
+        if let spec { try SpecFile.remember(spec, in: folder, isNamed: ensemble.name != nil) }
         if chosen.spec.isOpenByDefault {
             let name = "--ensemble \(folder.name)"
             Program.note(

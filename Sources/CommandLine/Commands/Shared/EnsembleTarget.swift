@@ -76,7 +76,7 @@ enum EnsembleTarget {
         if let server = ConfiguredServer(file: word) { return .server(server) }
         let spec = try SpecFile.read(word)
         if spec.runtime == .external { return .spec(spec, word) }
-        if name == nil { SpecFile.noteOtherProject(of: home.folder(spec.name), than: word) }
+        if name == nil { try SpecFile.checkName(spec.name, of: word, in: home) }
         return try .named(name ?? spec.name, by: word, in: home)
     }
 

@@ -21,9 +21,7 @@ enum SpecFile {
     static func read(_ path: String) throws -> EnsembleSpec {
         let text = FileText.decode(try bytes(path))
         let file = path.split(separator: "/").last.map(String.init) ?? path
-        // The number that a shell gives to a pipe is no name.
-        let isNameless = path == "-" || NamedFile.isPassing(path) && Int(file) != nil
-        let name = isNameless ? nil : file.split(separator: ".").first.map(String.init)
+        let name = isNameless(path) ? nil : file.split(separator: ".").first.map(String.init)
         let (spec, problems) = SpecParser.parse(
             text, file: path, defaultName: name ?? "local", folders: SpecFolders(of: path))
         for line in problems.map({ $0.rendered(file: path, source: text) })
@@ -40,13 +38,37 @@ enum SpecFile {
         return spec
     }
 
+    /// Whether the path gives no name: the number that a shell gives to a pipe is none.
+    private static func isNameless(_ path: String) -> Bool {
+        path == "-"
+            || NamedFile.isPassing(path)
+                && path.split(separator: "/").last.flatMap { Int($0) } != nil
+    }
+
+    /// Throws if neither a pipe nor its spec has a name, unless only `local` can be meant.
+    static func requireName(_ path: String, unless isOnlyLocal: Bool) throws(LauncherError) {
+        guard isNameless(path), !isOnlyLocal, !namesEnsemble(path) else { return }
+        throw LauncherError(
+            .misused, "a spec from a pipe must name its ensemble. Write 'ensemble: NAME' into it")
+    }
+
+    /// Remembers the file as the ensemble's spec, unless another project has it and the user has not
+    /// named the ensemble.
+    static func remember(_ path: String, in folder: EnsembleFolder, isNamed: Bool) throws {
+        guard isNamed || folder.specOfOtherProject(than: path).flatMap({ FileStatus($0) }) == nil
+        else { return }
+        try folder.rememberSpecFile(path)
+    }
+
     /// Whether the spec has the key `ensemble`, so that the name is its author's choice.
     static func namesEnsemble(_ path: String) -> Bool {
         SpecParser.namesEnsemble(FileText.decode((try? bytes(path)) ?? []))
     }
 
-    /// Says that the ensemble which a spec names comes from a file of another project.
-    static func noteOtherProject(of folder: EnsembleFolder, than path: String) {
+    /// Checks the ensemble that only a spec names, and says if it comes from a file of another project.
+    static func checkName(_ name: String, of path: String, in home: EnsembleHome) throws {
+        try requireName(path, unless: home.names.allSatisfy { $0 == name })
+        let folder = home.folder(name)
         guard let other = folder.specOfOtherProject(than: path) else { return }
         Program.note("\(path) means the ensemble \(folder.name), which has the spec \(other)")
     }

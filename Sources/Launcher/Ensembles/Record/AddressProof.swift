@@ -10,7 +10,7 @@ import Storage
 package struct AddressProof {
     private typealias Obstacle = ChangePlan.Obstacle
     /// With less free space, a server would stop at its first log file.
-    private static let freeBytesMin: Int64 = 64 << 20
+    static let freeBytesMin: Int64 = 64 << 20
     private static let again: Message = "the same again, after you have corrected that or the spec"
 
     private let folder: EnsembleFolder

@@ -4,6 +4,7 @@ internal import AviaryRecords
 package import Messages
 internal import ServerHosts
 package import Specs
+import Storage
 
 /// The desired state of an ensemble, with the edits of a command.
 ///
@@ -31,6 +32,8 @@ package struct DesiredState {
     let isPortFree: (Int) -> Bool
     /// Whether a test keeps a port for one of its servers.
     private var isPortMarked: (Int) -> Bool = { _ in false }
+    /// Whether a new server can take over the folder of a former one.
+    private var isFolderFree: (String) -> Bool = { _ in true }
     /// Whether a server of the record runs.
     var isRunning: (ServerSpec) -> Bool = { _ in true }
     /// Asks the servers of the record which of them serve clients.
@@ -47,6 +50,12 @@ package struct DesiredState {
             wanted, replacing: record, formerIDs: folder.formerIDs, former: folder.formerServers
         ) { !MachineProbe.isTaken($0) }
         isPortMarked = PortMarks.has
+        isFolderFree = { path in
+            let facts = MachineProbe.inspect(path, measuresSpeed: false)
+            return facts.exists && facts.isWritable
+                && facts.freeBytes ?? .max >= AddressProof.freeBytesMin
+                && (facts.identity?.hasHistory != true || facts.identity?.identity?.removed != nil)
+        }
         isRunning = { ServerProcess(ServerFolder($0, of: record, in: folder.path)).pid != nil }
         serving = {
             let status = ManagedEnsemble(checking: record, in: folder).status()
@@ -113,7 +122,15 @@ package struct DesiredState {
                 ports: sibling?.ports ?? Ports(place: 0), arePortsChosen: false))
         server.listen = sibling?.listen
         server.zone = vacant?.zone ?? spec.emptiestZone
-        (server.dataDir, server.dataLogDir) = (vacant?.dataDir, vacant?.dataLogDir)
+        if let broken = [vacant?.dataDir, vacant?.dataLogDir].compactMap(\.self).first(where: {
+            !isFolderFree($0)
+        }) {
+            notes.append(
+                "Server \(server.id) cannot use \(broken), so it has its data in the folder of the ensemble."
+            )
+        } else {
+            (server.dataDir, server.dataLogDir) = (vacant?.dataDir, vacant?.dataLogDir)
+        }
         if !isObserver { server.group = spec.servers.first { !$0.isObserver }?.group }
         server.ports = ports(for: server, after: vacant?.ports)
         insert(server, inPlaceOf: vacant, places)

@@ -43,10 +43,14 @@ extension EnsembleFolder {
         // Drop its zoo.cfg keys: they may contain secrets, and no spec is compared with them.
         var server = server
         server.config = []
-        // Without a place, it would count as replaced by an earlier release, which recorded none.
-        let recorded = Set(kept.servers.filter { $0.succession != nil }.map(\.id) + [server.id])
-        if server.succession == nil, recorded.isSuperset(of: formerIDs + kept.servers.map(\.id)) {
-            server.succession = Succession(place: server.id)
+        // An earlier release drops the places of the members. Then this tells where to look for one.
+        if let known = (try? loadWanted() ?? load()) ?? nil {
+            let places = Places(known, former: kept.servers + [server], formerIDs: formerIDs)
+            if places.member(inPlaceOf: server.id) == nil {
+                server.succession =
+                    server.succession ?? Succession(place: places.place(of: server.id))
+                server.succession?.isVacated = true
+            }
         }
         kept.servers.append(server)
         try LauncherFile.write(EnsembleRecord.text(of: kept), to: formerPath)

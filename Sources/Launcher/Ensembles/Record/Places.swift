@@ -30,7 +30,9 @@ struct Places {
         let all = (self.former + known.servers).sorted { $0.id < $1.id }
         for server in all { earlier[server.id] = server.succession?.place }
         // Earlier releases recorded no places. Their replacements took over host and client port.
-        for old in self.former where old.succession == nil && known.runtime != .docker {
+        for old in self.former where old.succession?.isVacated != true && known.runtime != .docker {
+            let own = place(of: old.id)
+            if all.contains(where: { $0.id > old.id && $0.succession?.place == own }) { continue }
             let next = all.first {
                 $0.id > old.id && earlier[$0.id] == nil && $0.host == old.host
                     && $0.ports.client == old.ports.client
@@ -129,7 +131,10 @@ struct Places {
     private func unrecordedStandIns(_ spec: EnsembleSpec) throws(LauncherError) -> [Int: ServerSpec]
     {
         let entries = formerIDs.compactMap { id in spec.servers.first { $0.id == id } }.filter {
-            member(inPlaceOf: $0.id) == nil && earlier[place(of: $0.id)] == nil
+            // On this machine, a replacement has the client port, so a known port leaves no doubt.
+            let last = predecessors(of: $0.id).last
+            return member(inPlaceOf: $0.id) == nil && last?.succession?.isVacated != true
+                && (last == nil || known.runtime != .process)
         }
         guard let lowest = entries.map(\.id).min() else { return [:] }
         let named = Set(spec.servers.map { place(of: $0.id) })

@@ -41,7 +41,9 @@ package enum EnsembleRecord {
             if let group = server.group { lines.append("group \(server.id) \(group)") }
             if let weight = server.weight { lines.append("weight \(server.id) \(weight)") }
             if let succession = server.succession {
-                let words = ["\(succession.place)"] + succession.chosen.map(\.rawValue).sorted()
+                let words =
+                    ["\(succession.place)"] + succession.chosen.map(\.rawValue).sorted()
+                    + (succession.isVacated ? ["vacated"] : [])
                 lines.append("place \(server.id) \(words.joined(separator: " "))")
             }
         }
@@ -136,6 +138,7 @@ package enum EnsembleRecord {
             spec.servers[place].succession = words.first.flatMap { Int($0) }.map {
                 Succession(place: $0, chosen: Set(words.compactMap(ServerValue.init)))
             }
+            spec.servers[place].succession?.isVacated = words.contains("vacated")
         case "dataDir": spec.servers[place].dataDir = String(rest)
         case "dataLogDir": spec.servers[place].dataLogDir = String(rest)
         case "zone": spec.servers[place].zone = String(rest)

@@ -179,6 +179,11 @@ extension ServerFolder {
                 continue
             }
             try FileTree.removeIfThere(directory + "/version-2", of: fileSystem)
+            // The data of former servers in this place.
+            for name in try fileSystem.list(directory)
+            where name.wholeMatch(of: /removed-\d+-[0-9a-f]+/) != nil {
+                try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
+            }
             let own = ["myid", "initialize", DataIdentity.fileName] + ClientRecordFile.names
             for name in own + [BackupReport.noteName, EnsembleFolder.heartbeatName] {
                 try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
