@@ -14,6 +14,8 @@ shift
 export XDG_CACHE_HOME="$PWD/.build/cache"
 # It would also make a folder for settings there. Settings that the user has, also those of git, must stay in force.
 [ -e "$HOME/.swiftpm" ] || [ -e "$HOME/.config/git" ] || export XDG_CONFIG_HOME="${XDG_CONFIG_HOME:-$XDG_CACHE_HOME/settings}"
+# And one for programs. swiftly finds its toolchains by the same variable.
+[ -e "${XDG_DATA_HOME:-$HOME/.local/share}/swiftly" ] || export XDG_DATA_HOME="$XDG_CACHE_HOME/data"
 set -- --scratch-path "$folder" --security-path "$XDG_CACHE_HOME/security" --no-color-diagnostics -debug-info-format none "$@"
 
 if [ "$(uname)" = Linux ]; then

@@ -108,7 +108,9 @@ package final class Reconciler {
         }
     }
 
-    /// Returns what would stop the change later. A plan with a known obstacle takes no step.
+    /// Returns what would stop the change later.
+    ///
+    /// A plan with a known obstacle takes no step.
     private func obstacle(_ view: EnsembleView, _ goal: ChangeGoal) async -> ChangePlan.Obstacle? {
         if !hasChanged, let obstacle = ChangePlan.make(view, goal)?.obstacle { return obstacle }
         return await runtime.obstacle(view)

@@ -152,7 +152,9 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     /// A roll is about every server.
     var mayLeaveBehind: Bool { roll == nil }
 
-    /// Lets each joining server show its id. Nothing else can be checked from here.
+    /// Lets each joining server show its id.
+    ///
+    /// Nothing else can be checked from here.
     func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? {
         for member in goal.members where roll == nil && view.server(member.id)?.mode != nil {
             let present = view.committed?.member(member.id)

@@ -30,7 +30,9 @@ package enum ServerValue: String, CaseIterable, Sendable {
         return copy == one
     }
 
-    /// Copies this value. A service that only one of the servers has stays as it is.
+    /// Copies this value.
+    ///
+    /// A service that only one of the servers has stays as it is.
     package func copy(from source: ServerSpec, to server: inout ServerSpec) {
         func service(_ path: WritableKeyPath<Ports, Int?>) {
             guard server.ports[keyPath: path] != nil, let port = source.ports[keyPath: path] else {

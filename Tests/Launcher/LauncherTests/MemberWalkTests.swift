@@ -20,7 +20,9 @@ private struct Entry: Equatable {
 }
 
 private struct Walk {
-    /// The entries by their ids. The last digit of a client port is the id of its entry.
+    /// The entries by their ids.
+    ///
+    /// The last digit of a client port is the id of its entry.
     private var file = Dictionary(
         uniqueKeysWithValues: (1...5).map { ($0, Entry(port: 2180 + $0)) })
     private var earlierFiles: [[Int: Entry]] = []

@@ -74,16 +74,7 @@ struct DesiredStateSource {
             return
         }
         let home = options.ensemble.place.home
-        // Read any other file as a spec; the spec's reader reports the mistakes.
-        let bytes = try? NamedFile.read(path, sizeMax: 2 << 20)
-        let text = (bytes ?? nil).map { FileText.decode($0) }
-        if let text, ChangePlanFile.isPlanFile(text) {
-            guard let file = ChangePlanFile(text) else {
-                throw LauncherError(
-                    .wrong,
-                    "\(path) is a damaged plan; '\(run: .plan, "SPEC", "--out", path)' "
-                        ++ "writes a new one")
-            }
+        if let file = try Self.plan(at: path) {
             if let name = options.ensemble.name, name != file.ensemble {
                 throw LauncherError(
                     .misused,
@@ -132,6 +123,21 @@ struct DesiredStateSource {
             isNamed = options.ensemble.name != nil
             wayBack = desired.cost.wayBack
         }
+    }
+
+    /// Returns the saved plan at `path`, or nil for any other file: the spec's reader reports its mistakes.
+    private static func plan(at path: String) throws -> ChangePlanFile? {
+        let bytes = try? NamedFile.read(path, sizeMax: 2 << 20)
+        guard let text = (bytes ?? nil).map({ FileText.decode($0) }),
+            ChangePlanFile.isPlanFile(text)
+        else { return nil }
+        guard let file = ChangePlanFile(text) else {
+            throw LauncherError(
+                .wrong,
+                "\(path) is a damaged plan; '\(run: .plan, "SPEC", "--out", path)' "
+                    ++ "writes a new one")
+        }
+        return file
     }
 
     /// Returns the applier that carries out the change.

@@ -80,7 +80,9 @@ package struct DesiredState {
         self.serving = { Set(record.servers.map(\.id)) }
     }
 
-    /// The places of the desired servers. A server that is leaving counts as a former one.
+    /// The places of the desired servers.
+    ///
+    /// A server that is leaving counts as a former one.
     var places: Places {
         let leaving = Set(record.servers.map(\.id))
         let left = former.filter { !leaving.contains($0.id) }
@@ -97,7 +99,9 @@ package struct DesiredState {
     /// How the change of members affects the number of servers that may fail.
     package var cost: MemberCost { MemberCost(from: record, to: spec) }
 
-    /// Adds servers, with ids that no server has or had. They fill vacant places first.
+    /// Adds servers, with ids that no server has or had.
+    ///
+    /// They fill vacant places first.
     package mutating func add(_ count: Int, isObserver: Bool) throws(LauncherError) {
         try checkGrowth()
         for _ in 0..<count { try add(isObserver: isObserver) }

@@ -8,7 +8,9 @@ import Specs
 struct Places {
     /// What the entries of a spec mean.
     struct Reading {
-        /// The spec with the ids of the members. An entry whose place is vacant keeps its id.
+        /// The spec with the ids of the members.
+        ///
+        /// An entry whose place is vacant keeps its id.
         var spec: EnsembleSpec
         /// The id of the member, by the other id that its entry has.
         var standIns: [Int: Int] = [:]
