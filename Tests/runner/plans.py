@@ -87,15 +87,16 @@ def pytest(part: str, *words: object) -> list[object]:
             *(["--strict-skips"] if can_install else []), *words]
 
 
-def quick_tests(name: str, part: str, workers: int = 0) -> Stage:
+def quick_tests(name: str, part: str, workers: int = 0, **environment: object) -> Stage:
     return Stage(name, lambda: [Command(*pytest(part, "--stage", name, *(isolated(workers) if workers else [])),
-                                        AVIARY_BIN=QUICK / "aviary")], ("build", "tools"))
+                                        AVIARY_BIN=QUICK / "aviary", **environment)], ("build", "tools"))
 
 
 def first() -> list[Stage]:
     """Needs only Swift, Python and the two libraries, and changes nothing outside the checkout."""
     return [build(), Stage("tools", lambda: [Command(INTEROP / "setup.sh", "first")], is_build=True), *style(),
-            quick_tests("interop", "first", 2 * CORES),
+            # `aviary backup` would note its folder in the user's own list.
+            quick_tests("interop", "first", 2 * CORES, AVIARY_HOME=ROOT / ".build" / "test-home"),
             Stage("unit", lambda: [swift_tests(QUICK)], ("build",)),
             Stage("seeds", lambda: [Command(*IDLE, QUICK / "simulate", *KINDS, "--seeds", 1)], ("build",))]
 
