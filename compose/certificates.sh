@@ -20,7 +20,7 @@ sign() {
     cat "$1.key" "$1.crt" >"$1.pem"
     rm "$1.csr" "$1.ext"
 }
-sign server "DNS:zoo1,DNS:zoo2,DNS:zoo3,DNS:localhost,IP:127.0.0.1"
+sign server "DNS:zoo1,DNS:zoo2,DNS:zoo3,DNS:zoo4,DNS:zoo5,DNS:localhost,IP:127.0.0.1"
 sign client "DNS:client"
 # The containers' user is not the one who runs this.
 chmod 644 server.pem ca.pem

@@ -60,7 +60,12 @@ package final class SupervisedEnsemble: SupervisedServers {
                         "server \(id) is back with old settings, and restarts with the present ones"
                     )
                     try ensemble.stop([id], restarting: true)
-                    return _ = try ensemble.start(id)
+                    do { _ = try ensemble.start(id) } catch {
+                        tell(
+                            "server \(id) is down, because it did not start with the present settings: "
+                                ++ LauncherError(describing: error).message)
+                    }
+                    return
                 }
                 absentees.remove(id)
             }

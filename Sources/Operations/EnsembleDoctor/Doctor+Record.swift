@@ -30,7 +30,16 @@ extension Doctor {
     }
 
     static func leftovers(of folder: EnsembleFolder) -> [Finding] {
-        folder.leftovers.map {
+        let leftovers: [ServerFolder]
+        do { leftovers = try folder.leftovers() } catch {
+            return [
+                Finding(
+                    "server-left-over", .warning,
+                    "the former servers cannot be checked, and may still serve clients: \(error)",
+                    remedy: "\(run: .doctor)   # after you have made that file readable")
+            ]
+        }
+        return leftovers.map {
             let isBack = $0.host.problem == nil
             return Finding(
                 "server-left-over", isBack ? .warning : .hint,

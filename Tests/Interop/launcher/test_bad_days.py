@@ -4,12 +4,13 @@ import os
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 
 import pytest
 
-from harness import places
+from harness import closed, places
 from harness.dns import DNS
 from harness.hosts import run
 from harness.launcher import Launcher, aviary  # noqa: F401  (a fixture)
@@ -82,6 +83,15 @@ def test_dead_servers_block_no_change_and_leave_first(aviary):  # noqa: F811
     assert members(address(five[2])).keys() == {1, 3, 4, 5}
     aviary.do("start", 1)
     assert "maxClientCnxns=200" in (aviary.folder / "home/orders/1/zoo.cfg").read_text()
+
+
+def test_an_unreadable_list_of_former_servers_is_reported(aviary):  # noqa: F811
+    aviary.do("up", spec(aviary, entries(1)), "--detach")
+    (aviary.folder / "home/orders/former").mkdir()
+    (aviary.folder / "home/orders/leftovers").write_text("2\n")
+    assert "the former servers cannot be checked" in aviary("doctor", "--json")[1]
+    code, out, err = aviary("down", "--purge")
+    assert code == 0 and "its data is gone" not in out and "Former servers may still have data" in err, out + err
 
 
 def test_a_stopped_server_keeps_its_program_if_the_new_one_fails(aviary):  # noqa: F811
@@ -183,22 +193,39 @@ def test_a_dead_host_blocks_no_setting_and_no_repair(machines, launcher, tmp_pat
         machines.start(1)
 
 
-def test_a_host_that_boots_with_old_settings_gets_the_present_ones(machines, launcher, tmp_path):
+@pytest.mark.parametrize("tls", ["off", "auto"])
+def test_a_host_that_boots_with_old_settings_gets_the_present_ones(machines, launcher, tmp_path, tls):
     path, event = tmp_path / "orders.yaml", tmp_path / "home/orders/supervisor.json"
-    launcher("up", write_spec(machines, path, (1, 2, 3), "maxClientCnxns: 50, 4lw.commands.whitelist: '*'"), "--detach", "--supervise")
+
+    def with_limit(count: int) -> object:
+        write_spec(machines, path, (1, 2, 3), f"maxClientCnxns: {count}, 4lw.commands.whitelist: '*'")
+        path.write_text(path.read_text() + f"tls: {tls}\n")
+        return path
+    launcher("up", with_limit(50), "--detach", "--supervise")
+    context = None
+    if tls == "auto":
+        files = closed.application(launcher, tmp_path / "shop")
+        context = ssl.create_default_context(cafile=files["ca"])
+        context.load_cert_chain(files["certfile"])
     machines.crash(1)
     try:
         eventually(lambda: "the host of server 1 does not answer" in event.read_text(), 60, "the supervisor's report")
-        launcher("apply", write_spec(machines, path, (1, 2, 3), "maxClientCnxns: 200, 4lw.commands.whitelist: '*'"))
+        launcher("apply", with_limit(200))
     finally:
         machines.boot(1)
 
     def settings() -> bytes:
-        with socket.create_connection((machines.address(1), 2181), 5) as connection:
+        plain = socket.create_connection((machines.address(1), 2181), 5)
+        with context.wrap_socket(plain, server_hostname=machines.address(1)) if context else plain as connection:
             connection.sendall(b"conf")
             return connection.makefile("rb").read()
     eventually(lambda: b"maxClientCnxns=200" in settings(), 90, "the present settings", every=1)
     assert "server 1 is back with old settings" in event.read_text()
+    # `status` dials the ports between the servers, which must not take that for a failed handshake.
+    log = machines.state(2) / "orders/2/server.log"
+    before = len(log.read_text())
+    assert "3 serving, 1 more may fail" in launcher("status")
+    assert "TLS" not in log.read_text()[before:]
 
 
 def test_a_server_behind_nat_joins_with_the_advised_setting(machines, launcher, kazoo, tmp_path):

@@ -90,6 +90,19 @@ def test_scale_on_a_bad_day(shell: Shell, tmp_path: pathlib.Path) -> None:
     eventually(lambda: members() == list("123"), 60, "a leader", 1)
 
 
+def test_scale_with_tls_passes_a_dead_server_only_when_asked(shell: Shell, tmp_path: pathlib.Path) -> None:
+    text = re.sub(r"    ports: .*\n", "", (places.ROOT / "compose/growing.yaml").read_text())
+    stores = {f"ssl_{side}{store}_location": f"/{name}.pem" for side in ("", "quorum_") for store, name in (("keyStore", "server"), ("trustStore", "ca"))}
+    keys = "".join(f'  ZOO_CFG_{key}: "{value}"\n' for key, value in {"sslQuorum": "true", "secureClientPort": 2281, **stores}.items())
+    text = text.replace("  AVIARY_SHARED_DIR", keys + "  AVIARY_SHARED_DIR")
+    (tmp_path / "compose.yaml").write_text(text.replace('"shared:/shared"', '"shared:/shared", "./server.pem:/server.pem", "./ca.pem:/ca.pem"'))
+    scale = "docker compose exec zoo1 aviary scale"
+    shell(f"{places.ROOT}/compose/certificates.sh .; docker compose up -d --wait zoo1; docker compose up -d --wait zoo2 zoo3 zoo4 zoo5; {scale} 5")
+    assert "these do not serve: zoo2." in shell(f"docker compose stop zoo2; ! {scale} 3")
+    print(shell(f"{scale} 3 --accept-outage"))
+    assert re.findall(r"server\.(\d)=", shell("docker compose exec zoo1 aviary cli get /zookeeper/config")) == list("123")
+
+
 def test_rendered_file_has_the_backup_and_names_what_it_lacks(shell: Shell, module_engine: Engine, tmp_path: pathlib.Path) -> None:
     (tmp_path / "spec.yaml").write_text(f"ensemble: z\nservers: 3\nrepair: true\nbackup: {{folder: {tmp_path}/b, keep: 1d, command: 'cat >/tmp/$AVIARY_BACKUP_START'}}\n")
     said = shell(f"{places.aviary_binary()} render compose spec.yaml --image {module_engine.image} | grep -v ports: >compose.yaml")

@@ -198,6 +198,8 @@ func refusesTwoReadings() throws -> Bool {
         atPath: folder.path + "/former", withIntermediateDirectories: true)
     let error = #expect(throws: (any Error).self) { try DesiredState(folder) }
     #expect("\(try #require(error))".contains("made/former"))
+    try folder.noteLeftover(9)
+    #expect(throws: (any Error).self) { try folder.leftovers() }
 }
 
 @Test func `the ensemble's folder stores former servers, and a note explains new ids`()
@@ -217,7 +219,7 @@ func refusesTwoReadings() throws -> Bool {
     try FileManager.default.createDirectory(
         atPath: folder.path + "/removed/1-100000007", withIntermediateDirectories: true)
     try folder.rememberFormer(spec.servers[0])
-    #expect(folder.formerServers.map(\.dataDir) == ["/disk/1"])
+    #expect(try folder.readFormerServers().map(\.dataDir) == ["/disk/1"])
     #expect(
         folder.meaning(of: spec).servers.map(\.ports.client) == record.servers.map(\.ports.client))
     let file = home + "/made.yaml"

@@ -7,8 +7,8 @@ package import Storage
 extension EnsembleFolder {
     /// Returns the spec with the present ids of its servers, in place of the ids of former members.
     func meaning(of spec: EnsembleSpec, _ known: EnsembleSpec) -> EnsembleSpec {
-        let places = Places(known, former: formerServers, formerIDs: formerIDs)
-        // A start changes no members. `apply` says why it cannot read the spec.
+        // A start changes no members. `apply` says why it cannot read the file or the spec.
+        let places = Places(known, former: (try? readFormerServers()) ?? [], formerIDs: formerIDs)
         return ((try? places.read(spec).spec) ?? spec).naming(known)
     }
 
@@ -31,9 +31,6 @@ extension EnsembleFolder {
         guard let bytes = try AtomicFile.read(formerPath, in: POSIXFileSystem()) else { return [] }
         return EnsembleRecord.spec(String(decoding: bytes, as: UTF8.self), name: name).servers
     }
-
-    /// The same for commands that change no members; those work without the file.
-    var formerServers: [ServerSpec] { (try? readFormerServers()) ?? [] }
 
     /// Saves the spec of a server that leaves.
     ///

@@ -8,8 +8,8 @@ import Specs
 import SystemCalls
 
 extension EnsembleFolder {
-    private var leftoverIDs: [Int] {
-        ((try? text(of: "leftovers")) ?? "").split(separator: "\n").compactMap { Int($0) }
+    private func leftoverIDs() throws -> [Int] {
+        (try text(of: "leftovers") ?? "").split(separator: "\n").compactMap { Int($0) }
     }
 
     private func saveLeftovers(_ ids: [Int]) throws {
@@ -18,14 +18,14 @@ extension EnsembleFolder {
     }
 
     /// Remembers that a former server must still be stopped and put aside.
-    package func noteLeftover(_ id: Int) throws { try saveLeftovers(leftoverIDs + [id]) }
+    package func noteLeftover(_ id: Int) throws { try saveLeftovers(leftoverIDs() + [id]) }
 
-    /// The former servers that can still run.
-    package var leftovers: [ServerFolder] {
-        let ids = leftoverIDs
-        guard !ids.isEmpty, let spec = try? load() else { return [] }
-        let members = (spec.servers + ((try? loadWanted())?.servers ?? [])).map(\.id)
-        let found = formerServers.filter { ids.contains($0.id) && !members.contains($0.id) }
+    /// Returns the former servers that can still run.
+    package func leftovers() throws -> [ServerFolder] {
+        let ids = try leftoverIDs()
+        guard !ids.isEmpty, let spec = try load() else { return [] }
+        let members = (spec.servers + (try loadWanted()?.servers ?? [])).map(\.id)
+        let found = try readFormerServers().filter { ids.contains($0.id) && !members.contains($0.id) }
             .map { ServerFolder($0, of: spec, in: path) }
         found.connect()
         return found
@@ -33,13 +33,13 @@ extension EnsembleFolder {
 
     /// Stops the leftovers whose hosts answer, and puts their files aside; it deletes no data.
     package func removeLeftovers(tell: (Message) -> Void) throws {
-        guard leftovers.contains(where: { $0.host.problem == nil }) else { return }
+        guard try leftovers().contains(where: { $0.host.problem == nil }) else { return }
         try exclusively(for: "doctor") { try removeLeftoversUnderLock(tell: tell) }
     }
 
     /// Does the same for a caller that holds the change lock.
     package func removeLeftoversUnderLock(tell: (Message) -> Void) throws {
-        for files in leftovers where files.host.problem == nil {
+        for files in try leftovers() where files.host.problem == nil {
             let server = files.server
             // The host can belong to another ensemble by now.
             if let owner = files.configuredIdentity, (formerIdentities + [identity]).contains(owner)
@@ -56,7 +56,7 @@ extension EnsembleFolder {
                 )
             }
             if files.host.problem == nil {
-                try saveLeftovers(leftoverIDs.filter { $0 != server.id })
+                try saveLeftovers(leftoverIDs().filter { $0 != server.id })
             }
         }
     }

@@ -93,8 +93,11 @@ extension ManagedEnsemble {
             try (server.fileSystem as? any TreeRemover)?.removeTree(server.ensemblePath)
         }
         let hosts = Set(spec.servers.map(\.host))
-        for former in folder.formerServers
-        where spec.runtime == .ssh && !hosts.contains(former.host) {
+        var formers: [ServerSpec] = []
+        do { formers = try folder.readFormerServers() } catch {
+            left.append("Former servers may still have data. Their list cannot be read: \(error)")
+        }
+        for former in formers where spec.runtime == .ssh && !hosts.contains(former.host) {
             let path = ServerFolder(former, of: spec, in: folder.path).ensemblePath
             left.append(
                 "The former host \(former.host) may still have data of server \(former.id) in \(path)"
@@ -111,7 +114,9 @@ extension ManagedEnsemble {
                 .filter { (try? POSIXFileSystem().exists($0 + "/version-2")) ?? false }
         }
         let own = withData(spec.servers)
-        return (own, withData(folder.formerServers).filter { !own.contains($0) })
+        // `purge` reports a list that cannot be read.
+        let formers = (try? folder.readFormerServers()) ?? []
+        return (own, withData(formers).filter { !own.contains($0) })
     }
 
     /// Removes an ensemble whose first start has failed, so that it is not listed.
