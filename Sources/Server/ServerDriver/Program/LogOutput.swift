@@ -6,6 +6,7 @@ import SystemCalls
 ///
 /// A line is written at once if the reader has room for it. Otherwise it waits for another thread,
 /// so that a reader that has stopped does not stop the server.
+/// A file does not tell that its volume hangs, so that thread writes all its lines.
 ///
 /// If a tool renames or deletes the file, the next line goes to a new file of the former name.
 final class LogOutput: Sendable, Equatable {
@@ -13,6 +14,9 @@ final class LogOutput: Sendable, Equatable {
     static let standard = LogOutput(Descriptor.standardOutput)
     /// The most bytes that a writable pipe takes without waiting, on every system.
     private static let pieceSize = 512
+
+    /// How long the caller waits until a line is in its file.
+    private static let filePatience = DispatchTimeInterval.milliseconds(20)
 
     private struct Backlog {
         var bytes: [UInt8] = []
@@ -30,6 +34,8 @@ final class LogOutput: Sendable, Equatable {
     private let backlogSizeMax: Int
     private let backlog = NIOLockedValueBox(Backlog())
     private let queue = DispatchQueue(label: "log")
+    private let writing = DispatchGroup()
+    private let recent = NIOLockedValueBox((second: 0, count: 0))
 
     init(_ descriptor: CInt, backlogSizeMax: Int = 4 << 20) {
         self.descriptor = descriptor
@@ -46,14 +52,14 @@ final class LogOutput: Sendable, Equatable {
     ///
     /// `notice` makes the line that takes the place of lost lines, from their number.
     func write(_ line: String, notice: @escaping @Sendable (Int) -> String) {
+        var hasWoken = false
         backlog.withLockedValue { backlog in
             var rest = Array(line.utf8)[...]
             if !backlog.isInUse {
-                followName()
-                rest = send(rest, waits: false)
+                if path == nil { rest = send(rest, waits: false) }
                 guard !rest.isEmpty else { return }
-                backlog.isInUse = true
-                queue.async { self.drain() }
+                (backlog.isInUse, hasWoken) = (true, true)
+                queue.async(group: writing) { self.drain() }
             }
             guard backlog.bytes.count < backlogSizeMax else {
                 backlog.lostCount += 1
@@ -62,15 +68,22 @@ final class LogOutput: Sendable, Equatable {
             }
             backlog.bytes += rest
         }
+        // The last lines before a crash matter most.
+        guard hasWoken, path != nil, !countsAsFlood() else { return }
+        _ = writing.wait(timeout: .now() + LogOutput.filePatience)
+    }
+
+    /// Counts a line; returns whether this second has too many to wait for each, as an audit log can.
+    private func countsAsFlood() -> Bool {
+        let second = Int(MonotonicClock.seconds())
+        return recent.withLockedValue { recent in
+            recent = (second, recent.second == second ? recent.count + 1 : 1)
+            return recent.count > 50
+        }
     }
 
     /// Gives the reader some time to take the waiting lines, before the process ends.
-    func finish() {
-        guard backlog.withLockedValue({ $0.isInUse }) else { return }
-        let done = DispatchSemaphore(value: 0)
-        queue.async { done.signal() }
-        _ = done.wait(timeout: .now() + .seconds(2))
-    }
+    func finish() { _ = writing.wait(timeout: .now() + .seconds(2)) }
 
     private func drain() {
         while true {
@@ -80,6 +93,7 @@ final class LogOutput: Sendable, Equatable {
                 return taken.bytes + Array((taken.notice?(taken.lostCount) ?? "").utf8)
             }
             guard !bytes.isEmpty else { return }
+            followName()
             _ = send(bytes[...], waits: true)
         }
     }
