@@ -146,6 +146,27 @@ package enum Mutant: String, CaseIterable, Sendable {
     /// A connection loses its lease at a change of leader.
     case leaseEndsWithLeader
 
+    /// A server that rejoins its leader sends writes again that this leader can still commit.
+    case rejoinSendsEarly
+    /// A server keeps its tree although a truncation has removed transactions that it has applied.
+    case appliedTailKept
+
+    // MARK: Sick servers
+    /// A follower takes an outage of its own link for a habit of the leader.
+    case ownSilenceLearned
+    /// A leader that has just failed is a candidate at once.
+    case failedLeaderStands
+    /// A server is a candidate although it hears no majority.
+    case isolatedServerStands
+    /// Followers stay with a leader whose links have become slow.
+    case slowLeaderStays
+    /// Followers leave a slow leader although their own links are as slow.
+    case slowNetworkElects
+    /// A server holds its clients although it cannot join the leader of the others.
+    case cutOffServerHolds
+    /// A former leader gets a snapshot, because it has logged writes that no other server has.
+    case formerLeaderReloads
+
     // MARK: A lost majority
     /// A recovery continues with the first disk that can be read, not with the best one.
     case anyDiskRecovered

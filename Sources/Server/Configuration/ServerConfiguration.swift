@@ -176,6 +176,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var memoryLimit: Int?
     /// Whether clients stay connected through a change of leader (`aviary.keepConnections`).
     package var keepsConnections = true
+    /// Whether a server replaces a tree that differs from the majority's (`aviary.repairTree`).
+    package var repairsTree = true
     /// The availability zone of this server, for ClickHouse (`aviary.zone`).
     package var zone: String?
     /// The client addresses for watchers of `/zookeeper/config` (`aviary.advertiseAddresses`).

@@ -44,8 +44,14 @@ struct PeerContext {
     var lostLeader: LostLeader?
     /// What the last leader has said with UPTODATE: see `QuorumSettings.resolvesExtendedWrites`.
     var leaderResolvesExtendedWrites = false
-    /// See `QuorumPeer.epochOfLoggedMoves`.
-    var epochOfLoggedMoves: Epoch?
+    /// Nil if the last leader does not log the moves of sessions.
+    var loggedMoves: LoggedMoves?
+    /// While this server holds client connections: the epoch in which it has served them last.
+    var heldEpoch: Epoch?
+    /// What this server knows about its own disk, process and links.
+    var health = Health()
+    /// What has happened since this server last served.
+    var outage = Outage()
 
     /// The founding on disk; see PeerContext+Founding.swift.
     var founding: Founding?

@@ -39,7 +39,7 @@ package enum QuorumEffect: Equatable, Sendable {
     case flushLog
     /// Blocks and cuts the log: keeps exactly the transactions up to `to`, deletes later snapshots,
     /// reads the database again if it holds more, and then calls `databaseReloaded`. A failure is
-    /// fatal.
+    /// fatal. If `tailTruncated` returns true, the database can stay as it is.
     ///
     /// If the disk cannot go back to `to`, the driver changes nothing and calls
     /// `truncationRefused`. Always the last effect of its list.
@@ -126,6 +126,8 @@ package enum QuorumEffect: Equatable, Sendable {
     case syncCompleted
     /// The answer to the oldest call of `confirmTouches`.
     case touchesConfirmed
+    /// Another server tells the digest of its tree.
+    case digestReported(DigestReport, by: ServerID)
 
     // Changes of the membership, if `reconfigEnabled` allows them.
 

@@ -41,13 +41,18 @@ extension QuorumPeer {
                     if notification.state == .leading { heardLeader(server, notification) }
                     if activity == .electing { context.hear(notification.configuration ?? []) }
                     if notification.state == .looking, context.committed.isVoter(server) {
+                        if !isFirst { leader?.dropIfSilent(server, &context) }
                         leader?.voterLooks(
                             wantsBetter: election.isOutvoted(by: notification, context), &context)
                     }
                     noteWhereabouts(Vote(notification), of: server)
+                    // An answer would send the caller back to a leader that is about to end.
+                    if leader?.hasEnded ?? learner?.doubtsLeader(context) ?? false { continue }
                     election.received(
                         notification, isFirst: isFirst, knowing: membership?.version ?? 0,
                         from: server, context)
+                    noteContact(with: server)
+                case .told(let message, let server): received(message, from: server)
                 case .suspected(let suspicion, let server):
                     if suspicion.leader == learner?.leader { noteWhereabouts(.none, of: server) }
                     learner?.received(suspicion, from: server, &context)
@@ -129,7 +134,7 @@ extension QuorumPeer {
             return exchange()
         }
         for voter in context.everyVoter where voter != settings.myID && voter != suspicion.leader {
-            mesh.send(suspicion, to: voter, &context)
+            mesh.send(frame: FrameStream.frame { suspicion.write(to: &$0) }, to: voter, &context)
         }
     }
 

@@ -35,9 +35,13 @@ extension QuorumPeer {
         electionHitDeadline()
         leader?.hitDeadline(&context)
         learner?.hitDeadline(&context)
+        compareLinks()
         tellSuspicion()
         settle()
     }
+
+    /// Records that the timer of the driver has fired much too late.
+    package mutating func stalled(now: Int64) { context.health.pauses.add(now: now) }
 
     /// Handles a pause of this process, in milliseconds: the machine slept, or something stopped it.
     ///
@@ -95,7 +99,7 @@ extension QuorumPeer {
     /// Handles the end of a quorum link, closed by the other side or by the network.
     package mutating func quorumClosed(_ link: LinkID, now: Int64) {
         context.now = now
-        leader?.closed(link, &context)
+        leader?.learnerLeft(link, &context)
         learner?.closed(link, &context)
         settle()
     }
@@ -106,6 +110,7 @@ extension QuorumPeer {
     package mutating func logged(through zxid: Zxid, now: Int64) {
         context.now = now
         context.history.becameDurable(through: zxid)
+        context.health.disk.synced(now: now)
         leader?.logged(&context)
         learner?.logged(&context)
         settle()
@@ -124,11 +129,22 @@ extension QuorumPeer {
         settle()
     }
 
+    /// Handles the end of `truncateLog`; returns false if the database must be read again.
+    package mutating func tailTruncated(to zxid: Zxid, now: Int64) -> Bool {
+        context.now = now
+        guard learner?.keepsLog == true, context.history.cutTail(after: zxid) else { return false }
+        context.forgetWhatIsNotLogged()
+        learner?.truncated(&context)
+        settle()
+        return true
+    }
+
     /// Handles the replacement of a leader's database by another one, which is durable.
     ///
     /// The leadership ends, and the next election uses the new history.
     package mutating func databaseReplaced(_ history: QuorumHistory, now: Int64) {
         context.now = now
+        context.outage.mustLead = true
         leader?.end("the database was replaced")
         context.history.reload(history)
         settle()

@@ -9,7 +9,15 @@ extension QuorumPeer {
     /// The epoch of the last established leader, if it logs the moves of sessions; else nil.
     ///
     /// It is known before that leader's history is delivered.
-    package var epochOfLoggedMoves: Epoch? { context.epochOfLoggedMoves }
+    package var epochOfLoggedMoves: Epoch? { context.loggedMoves?.through }
+
+    /// Returns whether connections that were last served in `epoch` can continue under that leader.
+    package func continues(_ epoch: Epoch) -> Bool {
+        context.loggedMoves?.continues(epoch) ?? false
+    }
+
+    /// Records the epoch of the connections that the replica holds; nil if it holds none.
+    package mutating func holdConnections(of epoch: Epoch?) { context.heldEpoch = epoch }
 
     // MARK: While leading
 
@@ -27,6 +35,13 @@ extension QuorumPeer {
                 members.isVoter($0.key)
             }.map(\.value).min()
         }
+    }
+
+    /// Returns the learner on a link; nil if it has gone.
+    ///
+    /// It is `mutating` for the same reason as `nextDeadline`.
+    package mutating func learner(on link: LinkID) -> (server: ServerID, holdsConnections: Bool)? {
+        leader?.learner(on: link)
     }
 
     /// Proposes the next transaction; its zxid must be `nextZxid`.
@@ -60,10 +75,20 @@ extension QuorumPeer {
 
     /// Makes `server` the leader with the next proposal, which must change the configuration;
     /// returns false if `server` cannot lead.
-    package mutating func handOver(to server: ServerID, now: Int64) -> Bool {
+    ///
+    /// `keepsMembers`: whether the change has no other purpose. Then a leader with a slow disk resigns
+    /// instead, because it would stop all writes while it saves the configuration.
+    package mutating func handOver(to server: ServerID, keepsMembers: Bool = false, now: Int64)
+        -> Bool
+    {
         context.now = now
         guard leader?.canSucceed(server, context) ?? false else { return false }
-        leader?.handOver(to: server, context)
+        if keepsMembers, leader?.signs.haveBegun == true, context.health.disk.isSlow(now: now) {
+            leader?.resign(for: server, &context)
+            settle()
+        } else {
+            leader?.handOver(to: server, context)
+        }
         return true
     }
 

@@ -94,6 +94,7 @@ package struct QuorumPeer {
 
     /// Reacts to the results of an event, such as the end of a role or the decision of an election.
     mutating func settle() {
+        context.health.disk.update(isDurable: isLogDurable, now: context.now)
         watchJoin()
         learner?.dialIfDue(&context)
         if leader?.hasEnded ?? false || learner?.hasEnded ?? false { leave() }
@@ -102,6 +103,7 @@ package struct QuorumPeer {
         if reigns || learner?.isServing ?? false {
             election.settle(context.history.currentEpoch)
             context.confirmFounding()
+            context.outage = Outage()
         }
         if activity == .electing, election.mayBegin { begin() }
         if activity == .electing { takeDecision() }
@@ -113,6 +115,7 @@ package struct QuorumPeer {
     /// more than the disk: a server must vote with exactly the history that it has on disk.
     private mutating func leave() {
         noteEnd()
+        noteOutage()
         let memoryIsAhead = learner.map { $0.mustSaveSnapshot || !$0.keepsLog } ?? false
         let succession = leader?.succession ?? learner?.succession
         let lost = learner?.leaderIsGone ?? false ? learner?.leader : nil

@@ -36,6 +36,9 @@ struct MutantHunt {
                     if mutant.isOfMoves {
                         return SimulationRun(.moves, seed: seed).report().failure
                     }
+                    if mutant.isOfSickness {
+                        return SimulationRun(.sickness, seed: seed).report().failure
+                    }
                     if mutant.isOfDisasters {
                         return SimulationRun(.disasters, seed: seed).report().failure
                     }
@@ -84,6 +87,14 @@ struct MutantHunt {
             ].contains(self)
         }
 
+        /// Whether only partial faults can show the mutant.
+        fileprivate var isOfSickness: Bool {
+            [
+                .rejoinSendsEarly, .ownSilenceLearned, .failedLeaderStands, .isolatedServerStands,
+                .slowLeaderStays, .slowNetworkElects, .cutOffServerHolds, .formerLeaderReloads,
+            ].contains(self)
+        }
+
         /// Whether only the loss of a majority can show the mutant.
         fileprivate var isOfDisasters: Bool {
             switch self {
@@ -97,7 +108,7 @@ struct MutantHunt {
         fileprivate var isOfWholeServers: Bool {
             switch self {
             case .snapshotSurvivesTruncation, .changeByOldQuorum, .changeByNewQuorum,
-                .waitingPingsIgnored,
+                .waitingPingsIgnored, .appliedTailKept,
                 .proposedChangeNotOffered, .activationMissed, .outstandingAsHistory,
                 .snapshotZxidForgotten, .logUnsynced, .checksumsIgnored, .failedSyncPassedOver,
                 .snapshotNamedAhead, .filesWrittenInPlace, .failedPromisePassedOver,

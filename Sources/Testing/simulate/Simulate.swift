@@ -12,7 +12,8 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
-        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files or --repairs
+        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files, --repairs
+        or --sickness
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -42,7 +43,7 @@ struct Simulate {
             program.campaign.kinds =
                 serverKinds
                 + (program.wantsDigests
-                    ? [] : [.recipes, .locks, .moves, .disasters, .files, .copies])
+                    ? [] : [.recipes, .locks, .moves, .disasters, .files, .copies, .sickness])
         }
         OwnProcess.end(program.run())
     }
@@ -61,6 +62,7 @@ struct Simulate {
             case "--ensemble": campaign.kinds.append(.ensemble)
             case "--planned": campaign.kinds.append(.planned)
             case "--repairs": campaign.kinds.append(.repairs)
+            case "--sickness": campaign.kinds.append(.sickness)
             case "--moves": campaign.kinds.append(.moves)
             case "--locks": campaign.kinds.append(.locks)
             case "--recipes": campaign.kinds.append(.recipes)

@@ -1,4 +1,5 @@
 """Connections outlive the leader. `bench/run.py changes` makes more moves and failures."""
+import contextlib
 import json
 import ssl
 
@@ -20,7 +21,7 @@ def launcher(aviary):  # noqa: F811
 
 def start(launcher, config=(), **keys):
     spec = launcher.folder / "orders.yaml"
-    spec.write_text(json.dumps({"servers": 3, "config": {"aviary.leaderTimeoutMs": 3000, **dict(config)}, **keys}))
+    spec.write_text(json.dumps({"servers": 3, "config": dict(config), **keys}))
     launcher.do("up", spec, "--detach")
     return launcher.addresses().split(",")
 
@@ -65,7 +66,7 @@ def test_a_lost_leader_takes_only_its_own_connections(fault, cure, launcher):
         launcher.do(fault, leader)
         assert launcher.leader() != leader
         launcher.do(cure, leader)
-        assert set(busy.take_dropped()) <= {addresses[leader - 1]}
+        assert set(busy.take_dropped()) == ({addresses[leader - 1]} if fault == "kill" else set())
 
 
 def test_a_roll_costs_each_client_one_connection_and_says_so(launcher):
@@ -108,16 +109,22 @@ def test_without_a_new_leader_the_clients_are_let_go(ensemble):
     eventually(lambda: "Client connections closed, because there is no new leader yet: 1" in last.log, 20)
 
 
-def test_a_server_that_has_missed_a_leader_closes_its_connections(ensemble):
-    """That leader may have moved a session without a trace in the log."""
-    sleeper, other = ensemble.followers()
-    restarted, session = ensemble.leader(), sleeper.session(timeout_ms=40000, io_timeout=60)
+@pytest.mark.parametrize("logs_moves", ["true", "false"])
+def test_a_server_that_has_missed_a_leader_keeps_its_connections_if_that_leader_has_logged_moves(ensemble, logs_moves):
+    sleeper = ensemble.followers()[0]
+    others, session = [server for server in ensemble if server is not sleeper], sleeper.session(timeout_ms=40000, io_timeout=60)
     sleeper.pause()
-    for _ in range(2):
-        restarted.kill()
-        eventually(lambda: "Mode:" not in other.word("srvr"), 60, "the loss of the quorum")
-        restarted.start().wait_serving()
-        other.wait_serving()
+    for keeps in (logs_moves, "true"):
+        # The higher id leads. Only its memory tells what the leader before has done.
+        restarted = [min(others, key=lambda server: server.identity)] if logs_moves == "true" else others
+        for server in restarted:
+            server.kill()
+            server.cfg.write_text(server.cfg.read_text() + f"aviary.keepConnections={keeps}\n")
+        eventually(lambda: all("Mode:" not in server.word("srvr") for server in others if server.alive), 60, "the loss of the quorum")
+        for server in restarted:
+            server.start()
+        for server in others:
+            server.wait_serving()
     sleeper.resume()
-    with pytest.raises(zkwire.Disconnected):
-        session.call(zkwire.SYNC, zkwire.Out().string("/").bytes())
+    with pytest.raises(zkwire.Disconnected) if logs_moves == "false" else contextlib.nullcontext():
+        assert session.call(zkwire.SYNC, zkwire.Out().string("/").bytes()).err == 0

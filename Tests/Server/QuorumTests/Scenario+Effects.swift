@@ -63,7 +63,9 @@ extension Scenario {
         guard let other = network.server(opposite: end) else { return }
         for packet in ScenarioText.packets(in: bytes) {
             if servers[end.server].fatalPacket == packet.name { return crash(end.server) }
-            if packet.name != "PING" { note(end.server, "-> \(other + 1) \(packet.text)") }
+            if !["PING", "DELAY"].contains(packet.name) {
+                note(end.server, "-> \(other + 1) \(packet.text)")
+            }
             network.send(end, packet.bytes)
         }
     }

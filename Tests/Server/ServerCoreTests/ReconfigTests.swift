@@ -36,7 +36,7 @@ private func reconfig(leaving: ByteString?, version: Int64 = -1) -> WriteRequest
             tree: tree, zxid: Zxid(zxid), time: 1, session: .none, credentials: [],
             membership: MembershipState(
                 committed: committed, lastSeen: lastSeen, voterCountMin: 1,
-                canActivate: { _ in true }, handOver: { _ in false }, explain: { _ in }))
+                canActivate: { _ in true }, handOver: { _, _ in false }, explain: { _ in }))
     }
     let first = try preparation.prepare(reconfig(leaving: "5", version: 7), context(10, old, old))
     guard case .reconfig(let path, let data, _) = first else {

@@ -39,7 +39,7 @@ struct WideServerIDTests {
             tree: tree, zxid: Zxid(10), time: 1, session: .none, credentials: [],
             membership: MembershipState(
                 committed: members, lastSeen: members, voterCountMin: 1,
-                canActivate: { _ in true }, handOver: { _ in false }, explain: { reason = $0 }))
+                canActivate: { _ in true }, handOver: { _, _ in false }, explain: { reason = $0 }))
         let request = WriteRequest.reconfig(
             ReconfigRequest(
                 joining: joining.map { ByteString($0) }, leaving: leaving.map { ByteString($0) },

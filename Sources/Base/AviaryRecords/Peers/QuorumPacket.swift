@@ -48,6 +48,13 @@ public struct QuorumPacket: Equatable, Sendable {
         public static let ackEpoch = Kind(18)
         /// INFORMANDACTIVATE: like COMMITANDACTIVATE, with the transaction, for an observer.
         public static let informAndActivate = Kind(19)
+
+        // Only Aviary sends these, and only while all voters know heartbeats.
+
+        /// The answers to heartbeats are late by the milliseconds in the zxid; 0 if that has ended.
+        package static let delay = Kind(100)
+        /// The leader resigns, and names its successor as in COMMITANDACTIVATE.
+        package static let resignation = Kind(101)
     }
 
     /// The type of the packet.

@@ -32,6 +32,7 @@ extension ConfigurationKey {
         ConfigurationKey("aviary.ensemble") { $0.readEnsemble($1) },
         .flag("aviary.foundingId", \.keepsFounding),
         .flag("aviary.keepConnections", \.keepsConnections),
+        .flag("aviary.repairTree", \.repairsTree),
         .flag("aviary.verifyPeers", \.verifiesPeers),
     ]
 

@@ -28,6 +28,8 @@ struct History {
     private(set) var tail = ProposalQueue()
     /// The last zxid up to which the log is durable.
     private(set) var durable: Zxid
+    /// The last changes of epoch that this process has logged: the zxids before and after each.
+    private var epochChanges: [(before: Zxid, after: Zxid)] = []
     /// See `QuorumHistory.restoredClock`.
     private let restoredClock: Int64?
     private let lowestNextEpoch: Epoch
@@ -91,6 +93,11 @@ struct History {
     func precedesMemory(_ zxid: Zxid) -> Bool {
         guard let start = recentBase ?? recent.first?.zxid else { return false }
         return zxid < start
+    }
+
+    /// Returns the last zxid before `zxid`, if a later leader has given `zxid` up; else nil.
+    func lastKept(before zxid: Zxid) -> Zxid? {
+        epochChanges.last { $0.before < zxid && zxid < $0.after && !zxid.isEpochStart }?.before
     }
 
     /// Returns whether `zxid` may follow `previous`: as the next of its epoch, or the first of a
@@ -168,7 +175,21 @@ struct History {
 
     mutating func append(_ proposal: Proposal) {
         precondition(History.follows(proposal.zxid, lastLogged), "a hole in the log")
+        if proposal.zxid.counter == 1 {
+            epochChanges = epochChanges.suffix(7) + [(lastLogged, proposal.zxid)]
+        }
         tail.append(proposal)
+    }
+
+    /// Removes the proposals after `zxid`; returns false and changes nothing if the tree has one of them.
+    mutating func cutTail(after zxid: Zxid) -> Bool {
+        guard zxid >= max(delivered, aheadThrough) || Mutant.appliedTailKept.isOn else {
+            return false
+        }
+        tail = ProposalQueue((0..<tail.count).map { tail[$0] }.filter { $0.zxid <= zxid })
+        epochChanges.removeAll { $0.after > zxid }
+        durable = lastLogged
+        return true
     }
 
     /// Delivers the first proposal of the tail, which is committed.
@@ -190,6 +211,7 @@ struct History {
     mutating func replace(at zxid: Zxid) {
         recent.removeAll()
         recentBase = zxid
+        epochChanges = []
         tail.removeAll()
         delivered = zxid
         aheadThrough = zxid

@@ -160,6 +160,7 @@ extension Leader {
         }
         guard let touches = packet.touches else { return drop(learners[index].link, &context) }
         let round = min(packet.zxid.rawValue, syncs.sent)
+        measureLink(at: index, round: round, &context)
         learners[index].answeredRound = max(learners[index].answeredRound, round)
         if !touches.isEmpty {
             context.effects.addLocal(.sessionsTouched(learners[index].link, touches))

@@ -109,6 +109,7 @@ extension Leader {
         }
         learners[index].lastLogged = packet.zxid
         learners[index].phase = .promised
+        learners[index].holdsConnections = packet.data?.suffix(4) == QuorumPacket.holdingMark[...]
         guard case .offering = phase else {
             synchronize(at: index, &context)
             return
@@ -145,6 +146,9 @@ extension Leader {
         guard case .offering(let epoch) = phase,
             context.isQuorum(epochVoters)
         else { return }
+        let moves = LoggedMoves(
+            leading: epoch, from: context.history.currentEpoch, known: context.loggedMoves)
+        context.loggedMoves = context.settings.logsSessionMoves ? moves : nil
         context.history.enter(epoch)
         if !Mutant.epochForgotten.isOn { context.effects.add(.persistCurrentEpoch(epoch)) }
         proposeInitialMembership(epoch, &context)

@@ -32,7 +32,6 @@ extension Leader {
         }
         guard context.isQuorum(servers) || Mutant.establishedAlone.isOn else { return }
         phase = .broadcasting(epoch)
-        context.epochOfLoggedMoves = context.settings.logsSessionMoves ? epoch : nil
         // All proposals that were in the leader's log are committed now, including those of earlier
         // leaders.
         while let proposal = context.history.deliverFirst() {

@@ -37,18 +37,31 @@ extension Leader {
             successor: server, zxid: nextZxid, deadline: context.now + HandOver.patience)
     }
 
+    /// Hands over at once, without a transaction, and so without this server's disk.
+    mutating func resign(for server: ServerID, _ context: inout PeerContext) {
+        let data = Activation(leader: server).bytes
+        for learner in learners
+        where learner.phase == .serving && context.readsSigns(learner.server) {
+            context.effects.send(
+                learner.link, QuorumPacket(.resignation, zxid: lastProposed, data: data))
+        }
+        succession = Succession(leader: server, zxid: lastProposed)
+        end("server \(server) takes over without a reconfig, because the disk here is slow")
+    }
+
     /// Limits a commit up to `zxid` while a hand-over waits for the successor.
     ///
-    /// The configuration change waits until the successor has acknowledged every proposal. A server
-    /// with more history than the new leader could not follow it, and would start an election.
-    /// Later proposals wait too, so clients stop sending and the successor catches up.
+    /// A server with more history than the new leader could not follow it. Aviary logs all proposals that
+    /// come before the commit, so it need only have acknowledged the change. Apache ZooKeeper may drop
+    /// them, so it must have acknowledged them all. Later commits wait, and so do most clients.
     mutating func held(_ zxid: Zxid?, _ context: PeerContext) -> Zxid? {
         guard let zxid, let planned = handOver, zxid >= planned.zxid else { return zxid }
         guard let candidate = candidate(planned.successor), context.now < planned.deadline else {
             handOver = nil
             return zxid
         }
-        if candidate.acknowledged >= lastProposed { return zxid }
+        let needed = candidate.readsSecureClients ? planned.zxid : lastProposed
+        if candidate.acknowledged >= needed { return zxid }
         let before = Zxid(planned.zxid.rawValue - 1)
         guard let first = context.history.tail.first?.zxid, first <= before else { return nil }
         return before

@@ -42,6 +42,25 @@ extension Leader {
         ping(&context) { $0.isForwarding }
     }
 
+    /// Handles a link that a learner has closed. With heartbeats, the others may be electing already.
+    mutating func learnerLeft(_ link: LinkID, _ context: inout PeerContext) {
+        let hadQuorum = signs.haveBegun && isQuorum(fromPhase: .synchronized, context)
+        closed(link, &context)
+        guard hadQuorum, !isQuorum(fromPhase: .synchronized, context) else { return }
+        end("the followers are no longer a quorum")
+    }
+
+    /// Closes the silent link of a voter that looks for a leader. Its own close can be stuck behind
+    /// packets that do not arrive.
+    mutating func dropIfSilent(_ server: ServerID, _ context: inout PeerContext) {
+        guard signs.haveBegun,
+            let learner = learners.first(where: { $0.server == server && $0.phase == .serving }),
+            context.now - learner.lastHeard >= context.settings.leaderTimeout
+        else { return }
+        context.effects.add(.quorumClose(learner.link))
+        learnerLeft(learner.link, &context)
+    }
+
     /// Handles a pause of this process, which is no silence of its learners.
     mutating func overslept(_ pause: Int64, now: Int64) {
         lag.delay(by: pause, now: now)

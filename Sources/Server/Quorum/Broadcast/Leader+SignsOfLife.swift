@@ -14,7 +14,7 @@ struct LifeSigns {
     /// Whether this server has long work to do, and may be silent meanwhile.
     fileprivate var isBusy = false
     /// Whether the followers have got signs.
-    fileprivate var haveBegun = false
+    fileprivate(set) var haveBegun = false
     /// The last round of pings that a majority has answered.
     fileprivate var confirmed: Int64 = 0
     /// Measures how long no majority has answered; nil before the first answer.
@@ -27,13 +27,22 @@ extension Leader {
     /// A leader that a majority does not answer ends, so that its clients find the next one. It is
     /// patient, because it does not know whether there is a next one.
     mutating func giveSignIfDue(_ context: inout PeerContext) {
-        if let next = signs.next, context.now >= next { giveSign(&context) }
+        if let next = signs.next, context.now >= next {
+            judgeLinks(&context)
+            giveSign(&context)
+            heartbeats.add(round: syncs.sent, now: context.now)
+        }
         signs.majority?.check(now: context.now)
         guard let silence = signs.majority?.silence, silence >= 5 * context.silenceLimit(),
-            // Signs come after the proposals before them, and a slow link takes long for many.
-            context.history.tail.byteCount < 1 << 16, !learners.contains(where: \.isBusy)
+            !isLoaded(context)
         else { return }
+        context.health.outages.add(now: context.now)
         end("no majority of the voters has answered for \(silence) ms")
+    }
+
+    /// Whether healthy followers may answer late: heartbeats wait behind proposals and announced work.
+    func isLoaded(_ context: PeerContext) -> Bool {
+        context.history.tail.byteCount >= 1 << 16 || learners.contains(where: \.isBusy)
     }
 
     /// Gives a sign now, or says that no more will follow.
@@ -88,7 +97,7 @@ extension Leader {
         signs.confirmed = round
         if signs.majority == nil { signs.majority = context.silenceWatch(promise: 0) }
         let silence = signs.majority?.heard(promise: 0, now: context.now) ?? 0
-        if silence > 0 { context.silences.add(silence, now: context.now) }
+        if silence > 0 { context.learn(silence: silence) }
     }
 
     /// When the leader has to give a sign, or to count the silence of the others.

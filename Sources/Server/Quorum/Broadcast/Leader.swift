@@ -31,6 +31,7 @@ struct Leader: LearnerMaster {
     var lastProposed = Zxid.zero
     var syncs = SyncQueue()
     var signs = LifeSigns()
+    var heartbeats = SentHeartbeats()
     /// The proposals that this server's own log does not hold durably yet.
     var lag = AcknowledgementLag()
     /// When the leadership ends if the present phase has not found its quorum.
@@ -56,12 +57,15 @@ struct Leader: LearnerMaster {
     static let aheadCountMax = 64
     /// The next leader, if a configuration change has ended this leadership.
     var succession: Succession?
+    /// When this server was elected.
+    let electedAt: Int64
 
     /// Begins a leadership: starts listening, and counts itself as the first voter.
     init(_ context: inout PeerContext) {
         self.phase = .discovering(highest: context.history.nextEpoch(at: context.now))
         self.phaseDeadline = context.now + context.initTime
         self.nextPing = context.now + context.settings.tickTime / 2
+        self.electedAt = context.now
         context.effects.add(.quorumListen(true))
         epochVoters.insert(context.settings.myID)
         settleEpoch(&context)
@@ -94,6 +98,13 @@ struct Leader: LearnerMaster {
     }
 
     // MARK: Links
+
+    mutating func learner(on link: LinkID) -> (server: ServerID, holdsConnections: Bool)? {
+        for index in learners.indices where learners[index].link == link {
+            return (learners[index].server, learners[index].holdsConnections)
+        }
+        return nil
+    }
 
     mutating func handle(
         _ packet: QuorumPacket, from link: LinkID, _ context: inout PeerContext

@@ -35,10 +35,24 @@ extension Learner {
             }
         case .revalidate:
             receivedRevalidation(packet, &context)
+        case .delay:
+            receivedDelay(packet, &context)
+        case .resignation:
+            guard let successor = Activation(packet.data)?.leader else { break }
+            succession = Succession(leader: successor, zxid: packet.zxid)
+            end("it has handed over to server \(successor)")
         default:
             // Ignore unknown packets of newer servers; none of them needs an answer.
             break
         }
+        takeRoleIfDue(&context)
+    }
+
+    /// Lets the replica serve clients once the tree has reached `servesFrom`.
+    mutating func takeRoleIfDue(_ context: inout PeerContext) {
+        guard let zxid = servesFrom, context.history.delivered >= zxid, !hasEnded else { return }
+        servesFrom = nil
+        context.change(to: isObserver ? .observing(leader) : .following(leader))
     }
 
     private mutating func receivedProposal(

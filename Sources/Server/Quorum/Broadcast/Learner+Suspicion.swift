@@ -1,8 +1,10 @@
+import AviaryMutants
 import AviaryRecords
 
 // Suspicion: a follower whose leader gives no more signs of life asks the other voters, and leaves
 // it only if a majority hears nothing either. A single broken link or slow server ends no
-// leadership. A server without a vote asks the voters, and leaves only for another leader.
+// leadership. After a longer silence the follower leaves alone, and asks who leads. A server without a
+// vote asks the voters, and leaves only for another leader.
 
 /// What a learner knows about the silence of its leader.
 struct LeaderWatch {
@@ -41,8 +43,8 @@ extension Learner {
     mutating func heardLeader(promise: Int64?, _ context: inout PeerContext) {
         guard let silence = watch?.own.heard(promise: promise, now: context.now) else { return }
         guard silence > 0 else { return }
-        context.silences.add(silence, now: context.now)
-        watch?.witnesses = [:]
+        context.learn(silence: silence)
+        if comparison?.isLeaderSlow != true { watch?.witnesses = [:] }
     }
 
     /// Counts the silence of the leader.
@@ -56,6 +58,26 @@ extension Learner {
         guard let silence = watch?.own.silence, silence >= context.silenceLimit() else { return }
         suspicion = Suspicion(leader: leader, epoch: epoch)
         leaveIfMajorityAgrees(&context)
+        // To leave alone must cost no connection, because the leader may be back in a moment.
+        guard !hasEnded, context.settings.logsSessionMoves, context.loggedMoves?.canRejoin == true,
+            silence >= 3 * context.silenceLimit()
+        else { return }
+        isCutOff = true
+        context.health.outages.add(now: context.now)
+        end("this server has heard nothing from it for \(silence) ms")
+    }
+
+    /// Returns whether this server cannot tell others that its leader is there.
+    func doubtsLeader(_ context: PeerContext) -> Bool {
+        guard let watch else { return false }
+        return leaderIsGone || watch.own.silence >= context.settings.leaderTimeout
+    }
+
+    /// Returns whether this server would leave its leader if a majority agreed.
+    private func suspectsLeader(_ context: inout PeerContext) -> Bool {
+        guard let watch else { return false }
+        return watch.own.silence >= context.silenceLimit()
+            || comparison?.isLeaderSlow == true
     }
 
     /// Handles the suspicion of another voter.
@@ -77,7 +99,8 @@ extension Learner {
     mutating func received(
         _ notification: Notification, from server: ServerID, _ context: inout PeerContext
     ) {
-        guard case .serving(let epoch) = phase, server != leader, watch?.own.silence ?? 0 > 0,
+        guard case .serving(let epoch) = phase, server != leader,
+            watch?.own.silence ?? 0 > 0 || comparison?.isLeaderSlow == true,
             context.everyVoter.contains(server)
         else { return }
         if notification.state == .looking {
@@ -105,7 +128,7 @@ extension Learner {
         announce(isBusy: false, &context)
     }
 
-    private mutating func leaveIfMajorityAgrees(_ context: inout PeerContext) {
+    mutating func leaveIfMajorityAgrees(_ context: inout PeerContext) {
         guard let watch else { return }
         let now = context.now
         let looking = Set(watch.witnesses.filter { $0.value == .max }.keys)
@@ -113,10 +136,13 @@ extension Learner {
             leaderIsGone = true
             return end("a majority of the voters looks for another leader")
         }
-        guard watch.own.silence >= context.silenceLimit() else { return }
+        guard suspectsLeader(&context) else { return }
         let witnesses = watch.witnesses.filter { $0.value >= now }.keys
         guard context.isQuorum(Set(witnesses).union([context.settings.myID])) else { return }
         leaderIsGone = true
+        guard comparison?.isLeaderSlow != true else {
+            return end("a majority of the voters reach each other much faster than the leader")
+        }
         context.lostLeader = LostLeader(server: leader, since: now - watch.own.silence)
         end("\(QuorumPeer.silentLeaderText) for \(watch.own.silence) ms")
     }
@@ -132,6 +158,16 @@ extension PeerContext {
         lostLeader = nil
         let silence = now - lost.since
         guard !isFirstOnLink, silence < 5 * settings.leaderTimeout else { return }
-        silences.add(silence, now: now)
+        silences.add(min(silence, 2 * settings.leaderTimeout), now: now)
+    }
+
+    /// Handles a silence that has ended without an election.
+    ///
+    /// If it was over the limit, no majority has shared it. Then it was an outage of this server's own
+    /// link, and says nothing about the next silence of a leader.
+    mutating func learn(silence: Int64) {
+        if Mutant.ownSilenceLearned.isOn { return silences.add(silence, now: now) }
+        guard silence < silenceLimit() else { return health.outages.add(now: now) }
+        silences.add(min(silence, settings.leaderTimeout), now: now)
     }
 }

@@ -17,6 +17,10 @@ extension Learner {
             end("the leader did not send the requested snapshot")
             return
         }
+        if context.health.hasWrongTree, packet.kind != .snapshot {
+            wholeDatabaseWanted = epoch
+            return redial(&context)
+        }
         switch packet.kind {
         case .diff:
             guard context.history.hasDatabase else {
@@ -195,6 +199,7 @@ extension Learner {
             mustSaveSnapshot = true
         }
         keepHistory(through: epoch, &context)
+        context.health.hasWrongTree = false
         if !Mutant.historyAcknowledgedEarly.isOn {
             context.effects.send(link, .ack, epoch.start)
         }
@@ -274,8 +279,7 @@ extension Learner {
         if packet.kind == .upToDate {
             context.leaderResolvesExtendedWrites =
                 packet.data?.starts(with: QuorumPacket.extendedWritesMark) ?? false
-            let logsMoves = packet.data?.suffix(4) == QuorumPacket.loggedMovesMark[...]
-            context.epochOfLoggedMoves = logsMoves ? epoch : nil
+            context.loggedMoves = LoggedMoves(packet, epoch, isObserver: isObserver)
             receivedUpToDate(epoch, &context)
         } else {
             receivedProposalOrCommit(packet, &context)
@@ -312,10 +316,11 @@ extension Learner {
             return
         }
         activateOffered(epoch, &context)
-        if !hasEnded {
-            context.change(to: isObserver ? .observing(leader) : .following(leader))
-            serveObservers(epoch, &context)
-        }
+        guard !hasEnded else { return }
+        let isRejoining = context.heldEpoch == epoch && !Mutant.rejoinSendsEarly.isOn
+        servesFrom = isRejoining ? context.history.lastLogged : context.history.delivered
+        takeRoleIfDue(&context)
+        serveObservers(epoch, &context)
     }
 
     // MARK: Proposals and commits while synchronizing

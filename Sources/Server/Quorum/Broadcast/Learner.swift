@@ -57,6 +57,11 @@ struct Learner {
     var succession: Succession?
     /// Proposals appended since UPTODATE that were not acknowledged yet.
     var unacknowledged: [Zxid] = []
+    /// The commit for which the clients wait after UPTODATE; nil once they are served.
+    ///
+    /// A leader can still commit the writes that it has got on an earlier link. The replica must see
+    /// their results before it sends the others again.
+    var servesFrom: Zxid?
     var clients = ForwardedClients()
     /// The watch over a leader that gives signs of life; nil if it gives none.
     var watch: LeaderWatch?
@@ -64,6 +69,16 @@ struct Learner {
     var suspicion: Suspicion?
     /// Whether a majority has agreed that the leader is gone.
     var leaderIsGone = false
+    /// Whether this server has left a silent leader without such a majority.
+    var isCutOff = false
+    /// The comparison with the other followers, while the leader says that its links are slow.
+    var comparison: LinkComparison?
+    /// Since when the leader says that it hears nothing from this server.
+    var unheardSince: Int64?
+    /// Whether this server has left for that reason.
+    var isUnheard = false
+    /// When the introduction was sent.
+    private var introducedAt: Int64 = 0
     /// The observers that follow this follower instead of the leader.
     var observers: ObserverMaster?
     /// Whether this server logs to disk; an observer may run without.
@@ -132,6 +147,7 @@ struct Learner {
     mutating func dialed(_ link: LinkID, _ context: inout PeerContext) {
         guard phase == .dialing, self.link == link, dial.hasBegun else { return }
         phase = .introduced
+        introducedAt = context.now
         lastHeard = context.now
         introduce(&context)
     }
@@ -238,7 +254,9 @@ struct Learner {
 
     private var deadline: Int64? {
         if phase == .dialing { return dial.nextDeadline }
-        let earliest = min(observers?.nextPing ?? .max, watch?.own.nextCheck ?? .max)
+        let earliest = min(
+            observers?.nextPing ?? .max, watch?.own.nextCheck ?? .max, comparison?.nextProbe ?? .max
+        )
         return earliest == .max ? nil : earliest
     }
 
@@ -330,6 +348,7 @@ struct Learner {
                 &context)
             return
         }
+        context.health.links[master, default: LinkDelay()].measured(context.now - introducedAt)
         var answer: Int32 = -1
         if epoch > context.history.acceptedEpoch {
             context.history.accept(epoch)
@@ -345,6 +364,7 @@ struct Learner {
         }
         var writer = JuteWriter(capacity: 4)
         writer.writeInt32(answer)
+        if context.heldEpoch != nil { writer.writeBytes(QuorumPacket.holdingMark) }
         // A learner that reports no history gets a snapshot. The wrong report has no other effect:
         // this server has promised the epoch before, so the leader does not count this answer.
         let last = wholeDatabaseWanted == epoch ? Zxid.none : context.history.lastLogged

@@ -42,6 +42,10 @@ struct LearnerConnection {
     var readsSecureClients = false
     /// The end of the learner's log when it promised the epoch.
     var lastLogged = Zxid.none
+    /// Whether the learner holds client connections, which a snapshot would close.
+    var holdsConnections = false
+    /// The zxid after which the learner must cut its log, before it gets the later history.
+    var truncation: Zxid?
     /// Whether the learner is synchronized by a snapshot.
     var getsSnapshot = false
     /// The progress of reading the log for this learner.

@@ -32,7 +32,7 @@ extension LearnerMaster {
     mutating func beginReadingLog(
         through end: Zxid, at index: Int, _ context: inout PeerContext
     ) {
-        let last = learners[index].lastLogged
+        let last = learners[index].truncation ?? learners[index].lastLogged
         learners[index].phase = .readingLog
         learners[index].logReading = LogReading(end: end, position: last)
         context.effects.add(.readLog(learners[index].link, after: last, through: end))
@@ -47,7 +47,7 @@ extension LearnerMaster {
         else { return }
         if !reading.hasBegun {
             note("Sending DIFF up to \(reading.end) from the log on disk", index, &context)
-            context.effects.send(link, .diff, context.history.delivered)
+            beginDifference(through: context.history.delivered, at: index, &context)
             reading.hasBegun = true
         }
         // The driver reads the next piece only after the last one was sent, so the learner is

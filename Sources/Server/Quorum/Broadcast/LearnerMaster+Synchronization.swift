@@ -11,8 +11,14 @@ extension LearnerMaster {
     /// Choosing the history and registering the learner happen in one step, so no proposal and no
     /// commit can fall between the two.
     mutating func synchronize(at index: Int, _ context: inout PeerContext) {
+        let learner = learners[index]
+        if learner.holdsConnections, !Mutant.formerLeaderReloads.isOn,
+            let kept = context.history.lastKept(before: learner.lastLogged)
+        {
+            learners[index].truncation = kept
+        }
         var plan = SynchronizationPlan(
-            for: learners[index].lastLogged, history: context.history,
+            for: learners[index].truncation ?? learner.lastLogged, history: context.history,
             includesTail: !isEstablished,
             readsLog: mayReadLog(for: learners[index].server, context))
         if context.settings.sendsSnapshotsOnly {
@@ -56,7 +62,7 @@ extension LearnerMaster {
         switch plan.order {
         case .diff(let zxid):
             note("Sending DIFF up to \(zxid), \(plan.proposals.count) from memory", index, &context)
-            context.effects.send(link, .diff, zxid)
+            beginDifference(through: zxid, at: index, &context)
         case .truncate(let zxid):
             note("Sending TRUNC to \(zxid)", index, &context)
             context.effects.send(link, .truncate, zxid)
@@ -68,6 +74,15 @@ extension LearnerMaster {
             context.effects.send(link, .snapshot, zxid)
             context.effects.add(.sendSnapshot(link, zxid: zxid))
         }
+    }
+
+    /// Tells a learner that transactions follow, and where it must cut its log first.
+    func beginDifference(through zxid: Zxid, at index: Int, _ context: inout PeerContext) {
+        let link = learners[index].link
+        guard let kept = learners[index].truncation else {
+            return context.effects.send(link, .diff, zxid)
+        }
+        context.effects.send(link, .truncate, kept)
     }
 
     /// Handles another slice of a snapshot: the learner cannot answer before the last one.
@@ -121,11 +136,15 @@ extension LearnerMaster {
                 context.settings.resolvesExtendedWrites
             }
         var data = isExtended ? QuorumPacket.extendedWritesMark : nil
+        var zxid = Zxid.none
         // The leader cannot tell a follower's clients from those of its observers.
         if Self.self == Leader.self, context.settings.logsSessionMoves {
             data = (data ?? []) + QuorumPacket.loggedMovesMark
+            if learners[index].readsSecureClients, let moves = context.loggedMoves {
+                zxid = moves.after.start
+            }
         }
-        context.effects.send(learners[index].link, QuorumPacket(.upToDate, zxid: .none, data: data))
+        context.effects.send(learners[index].link, QuorumPacket(.upToDate, zxid: zxid, data: data))
         learners[index].phase = .serving
         // The learner may have waited long for the quorum, so its silence counts from now.
         learners[index].lastHeard = context.now
@@ -139,6 +158,8 @@ extension QuorumPacket {
     static let extendedWritesMark = Array("KEEP".utf8)
     /// The end of that data, from a leader that logs the moves of sessions.
     static let loggedMovesMark = Array("MOVE".utf8)
+    /// The end of the data of ACKEPOCH, from a learner that holds client connections.
+    static let holdingMark = Array("HOLD".utf8)
 }
 
 extension Proposal {

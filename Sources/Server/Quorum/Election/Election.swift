@@ -38,6 +38,12 @@ struct Election {
     var settled: [ServerID: Vote] = [:]
     /// Servers that cannot be reached; the election does not wait for their votes.
     var unreachable: Set<ServerID> = []
+    /// The voters whose last notification in this election says that they look for a leader.
+    var lookers: Set<ServerID> = []
+    /// The voters that have named no candidate; the election does not wait for them either.
+    var sittingOut: Set<ServerID> = []
+    /// Set while this server is no candidate; see Election+Candidacy.swift.
+    var sitsOutUntil: Int64?
     /// Detects a new ensemble; set while this server has no data.
     var newEnsemble: NewEnsemble?
     /// Whether this server may begin an empty history.
@@ -62,7 +68,8 @@ struct Election {
         state = .looking
         received = [:]
         settled = [:]
-        unreachable = []
+        (unreachable, lookers, sittingOut) = ([], [], [])
+        sitsOutUntil = sitOutEnd(context)
         finalAt = nil
         decision = nil
         resendDelay = context.settings.resendDelay.lowerBound
@@ -76,6 +83,7 @@ struct Election {
         // A server that may have lost its data must not look like one that never had any.
         let isCandidate =
             (mayVote || context.settings.mayBegin) && context.committed.isVoter(me)
+            && sitsOutUntil == nil
         if isCandidate || mayVote {
             initial = Vote(
                 leader: isCandidate ? me : Vote.none.leader, zxid: Election.last(context.history),
@@ -159,6 +167,7 @@ struct Election {
             if vote.state == .looking { answer(server, round: current.round, context) }
             return
         }
+        noteLooker(vote, server, context)
         if vote.state == .looking, vote.round < round { send(proposal, to: server, context) }
         if newEnsemble?.heard(vote, isFirst: isFirst, from: server) == true {
             requestRepeat(of: vote, from: server, context)
@@ -170,7 +179,13 @@ struct Election {
         }
         switch vote.state {
         case .looking: receivedLooking(vote, from: server, context)
-        case .following, .leading: receivedSettled(vote, from: server, context)
+        case .following, .leading:
+            receivedSettled(vote, from: server, context)
+            guard state == .looking, !isFirst, version == context.committed.version,
+                believes(vote, from: server, context)
+            else { return }
+            round = vote.round
+            decide(vote, context)
         case .observing: break
         }
     }
@@ -233,7 +248,8 @@ struct Election {
     /// In other cases it does not stand, because servers that do not know that configuration cannot
     /// vote for it.
     private mutating func standIfNeeded(against vote: Vote, _ context: PeerContext) {
-        guard initial.leader == Vote.none.leader, context.everyVoter.contains(me),
+        guard initial.leader == Vote.none.leader, sitsOutUntil == nil,
+            context.everyVoter.contains(me),
             (initial.epoch, initial.zxid) > (vote.epoch, vote.zxid)
         else { return }
         initial.leader = me
@@ -243,7 +259,7 @@ struct Election {
     /// Handles the vote of a peer without a candidate: if its round is later, joins that round and
     /// sends it our vote.
     private mutating func receivedUndecided(_ vote: Vote, _ context: PeerContext) {
-        guard mayVote, vote.state == .looking, vote.round > round else { return }
+        guard mayVote, vote.state == .looking, vote.round > round else { return count(context) }
         round = vote.round
         received = [:]
         propose(initial, context)
@@ -271,34 +287,6 @@ struct Election {
 
     // MARK: Counting
 
-    /// Returns whether a quorum of every governing configuration casts this vote.
-    private func agree(
-        _ votes: [ServerID: Vote], on vote: Vote, _ context: PeerContext
-    ) -> Bool {
-        context.isQuorum(Set(votes.filter { $0.value.agrees(with: vote) }.keys))
-    }
-
-    /// Returns whether a quorum confirms the leader that `vote` names.
-    ///
-    /// A follower needs a quorum of the configuration in force only. The leader itself also needs
-    /// one of the proposed configuration, and counts it.
-    private func follows(
-        _ vote: Vote, by votes: [ServerID: Vote], _ context: PeerContext
-    ) -> Bool {
-        guard isLeader(vote, by: votes) else { return false }
-        if vote.leader == me { return agree(votes, on: vote, context) }
-        let servers = Set(votes.filter { $0.value.agrees(with: vote) }.keys)
-        return context.isQuorum(servers, of: context.committed)
-    }
-
-    /// Returns whether the leader itself confirms that it leads.
-    ///
-    /// Votes of other servers alone could elect a leader that has died.
-    private func isLeader(_ vote: Vote, by votes: [ServerID: Vote]) -> Bool {
-        if vote.leader == me { return vote.round == round && initial.leader == me && mayVote }
-        return votes[vote.leader]?.state == .leading
-    }
-
     /// Counts the votes and decides if a quorum agrees with ours and all reachable voters were
     /// heard, or `finalWait` has passed.
     mutating func count(_ context: PeerContext) {
@@ -309,7 +297,7 @@ struct Election {
             return
         }
         let missing = context.everyVoter.filter {
-            received[$0] == nil && !unreachable.contains($0)
+            received[$0] == nil && !unreachable.contains($0) && !sittingOut.contains($0)
         }
         if missing.isEmpty {
             decide(proposal, context)
@@ -363,7 +351,7 @@ struct Election {
     var nextDeadline: Int64? {
         guard state == .looking else { return nil }
         var earliest = resendAt
-        for deadline in [finalAt, newEnsemble?.deadline] {
+        for deadline in [finalAt, newEnsemble?.deadline, sitsOutUntil] {
             guard let deadline else { continue }
             earliest = min(earliest ?? deadline, deadline)
         }
@@ -373,6 +361,7 @@ struct Election {
     mutating func hitDeadline(_ context: PeerContext) {
         guard state == .looking else { return }
         checkNewEnsemble(context)
+        standIfDue(context)
         count(context)
         guard state == .looking, let resendAt, context.now >= resendAt else { return }
         resendDelay = min(resendDelay * 2, context.settings.resendDelay.upperBound)
@@ -383,6 +372,7 @@ struct Election {
     mutating func cannotReach(_ server: ServerID, _ context: PeerContext) {
         guard state == .looking else { return }
         unreachable.insert(server)
+        standIfDue(context)
         count(context)
     }
 

@@ -15,6 +15,7 @@ struct ElectionMesh {
         case received(Notification, from: ServerID, isFirst: Bool)
         /// Another voter hears nothing from its leader.
         case suspected(Suspicion, by: ServerID)
+        case told(VoterMessage, by: ServerID)
         /// All dialed addresses of a server have failed: it cannot be reached now.
         case unreachable(ServerID)
     }
@@ -99,17 +100,17 @@ struct ElectionMesh {
         }
     }
 
-    /// Tells a server about a silent leader; without a link, only dials it.
+    /// Sends a frame that is no vote; without a link, only dials it.
     ///
     /// The caller repeats the message, and a later vote must not be replaced by it.
     mutating func send(
-        _ suspicion: Suspicion, to server: ServerID, _ context: inout PeerContext
+        frame: [UInt8], to server: ServerID, _ context: inout PeerContext
     ) {
         guard let link = peers[server]?.link else {
             if peers[server] == nil { peers[server] = Peer() }
             return dial(server, &context)
         }
-        context.effects.add(.electionSend(link, FrameStream.frame { suspicion.write(to: &$0) }))
+        context.effects.add(.electionSend(link, frame))
     }
 
     mutating func dial(_ server: ServerID, _ context: inout PeerContext) {
@@ -280,6 +281,16 @@ struct ElectionMesh {
         context.effects.add(.electionClose(link))
     }
 
+    /// Replaces the link to a server, or the dial under way, and repeats the last vote.
+    mutating func reconnect(_ server: ServerID, _ context: inout PeerContext) {
+        for link in [peers[server]?.link, peers[server]?.dialing].compactMap(\.self) {
+            context.effects.add(.electionClose(link))
+            closed(link, &context)
+        }
+        peers[server]?.nextDial = 0
+        dial(server, &context)
+    }
+
     // MARK: Receiving
 
     mutating func received(_ link: LinkID, _ bytes: RawSpan, _ context: inout PeerContext) {
@@ -354,6 +365,10 @@ struct ElectionMesh {
                 peers[server]?.isSilent = false
                 if let suspicion = Suspicion(payload: payload) {
                     events.append(.suspected(suspicion, by: server))
+                    continue
+                }
+                if let message = VoterMessage(payload: payload) {
+                    events.append(.told(message, by: server))
                     continue
                 }
                 // Skip a frame that is not a notification; the next one may be.

@@ -10,6 +10,22 @@ package struct ServerCondition: Equatable, Sendable {
 }
 
 extension Replica {
+    /// The faults of this server's disk, process and links.
+    var symptoms: [String] { peer?.symptoms(now: now.monotonicMilliseconds) ?? [] }
+
+    /// The same, after the reason why this server has no leader.
+    var diagnosis: [String] {
+        guard role == .looking, let peer else { return symptoms }
+        return [peer.obstacle(now: now.monotonicMilliseconds)] + symptoms
+    }
+
+    /// The diagnosis in the form of `mntr`, which a server without a leader does not answer.
+    var diagnosisText: String {
+        let all = diagnosis
+        return "zk_health_early_warnings\t\(all.count)\n"
+            + all.enumerated().map { "zk_health_finding_\($0 + 1)\twarning: \($1)\n" }.joined()
+    }
+
     /// Returns whether the server makes progress.
     ///
     /// The caller runs on the event loop of the server, so an answer proves that the loop is
@@ -25,6 +41,8 @@ extension Replica {
     /// Returns whether clients should use this server: it belongs to a quorum and is up to date.
     package func readiness(_ now: Moment) -> ServerCondition {
         self.now = now
+        // A sick server stays ready while it serves: the others may be as sick.
+        let causes = diagnosis.map { "; \($0)" }.joined()
         switch role {
         case .failed: return ServerCondition(isGood: false, reason: "not ready: it has failed")
         case .standalone: return ServerCondition(isGood: true, reason: "ready: standalone")
@@ -32,13 +50,13 @@ extension Replica {
             let phase = peer?.status.phase ?? .election
             return ServerCondition(
                 isGood: false,
-                reason: "not ready: no quorum yet, in \(phase.rawValue), zxid \(lastZxid)")
+                reason: "not ready: no quorum yet, in \(phase.rawValue), zxid \(lastZxid)\(causes)")
         case .leading, .following, .observing:
             let phase = peer?.status.phase ?? .election
             return ServerCondition(
                 isGood: phase == .broadcast,
                 reason: phase == .broadcast
-                    ? "ready: \(report.modeName)"
+                    ? "ready: \(report.modeName)\(causes)"
                     : "not ready: \(report.modeName), in \(phase.rawValue)")
         }
     }

@@ -2,9 +2,12 @@ import AviaryJute
 import AviaryRecords
 
 extension Replica {
+    /// "?aviary?" after `srvr` asks for the diagnosis. Other servers ignore these bytes.
+    private static let diagnosisMark: Int64 = 0x3F61_7669_6172_793F
+
     /// Returns the whole answer to a word; nil is no answer.
     ///
-    /// `mask`: the number after the word, which only `stmk` has.
+    /// `mask`: the number after the word, which `stmk` has.
     func answer(_ word: FourLetterWords.Word, mask: Int64?) -> String? {
         let text = text(for: word, mask: mask)
         // The caller adds the connection to the pending output next.
@@ -19,6 +22,7 @@ extension Replica {
             return "\(word.name) is not executed because it is not in the whitelist.\n"
         }
         switch word {
+        case .srvr where mask == Replica.diagnosisMark: return diagnosisText
         case .ruok: return "imok"
         case .envi: return report.environmentText
         case .isro: return isServing ? isReadOnly ? "ro" : "rw" : "null"

@@ -158,6 +158,17 @@ extension Replica {
         failed(error)
     }
 
+    /// Cuts the log. If the tree has none of the removed transactions, it stays, and so do the connections.
+    func truncateLog(to zxid: Zxid) throws(StorageError) {
+        let time = now.monotonicMilliseconds
+        try disk.flush()
+        switch try disk.truncate(to: zxid) {
+        case .truncated:
+            if peer?.tailTruncated(to: zxid, now: time) != true { try reloadDatabase() }
+        case .needsSnapshot: peer?.truncationRefused(now: time)
+        }
+    }
+
     /// Discards the database in memory and reads it from disk again.
     func reloadDatabase() throws(StorageError) {
         treeWillBeReplaced()
@@ -217,11 +228,14 @@ extension Replica {
     ///
     /// The limit is relative to the database in memory: the newest snapshot on disk may be older,
     /// even from when the database was empty.
-    var logReadSizeMax: Int64 {
+    func logReadSizeMax(for link: LinkID) -> Int64 {
         let factor = settings.quorum?.snapshotSizeFactor ?? 0
         guard factor > 0 else { return .max }
         // A learner that holds connections would lose them by a snapshot.
-        let least: Int64 = now.monotonicMilliseconds < hold.othersHoldUntil ? 16 << 20 : 0
+        let holds =
+            now.monotonicMilliseconds < hold.othersHoldUntil
+            || peer?.learner(on: link)?.holdsConnections == true
+        let least: Int64 = holds ? 16 << 20 : 0
         return max(least, Int64(Double(database.snapshotSize) * factor))
     }
 
@@ -229,8 +243,9 @@ extension Replica {
     func saveSnapshot(_ zxid: Zxid) throws(StorageError) {
         try disk.saveSnapshot(
             zxid, body: SnapshotBody(tree, sessions: sessions.sorted),
-            trailer: database.snapshotTrailer)
+            trailer: database.snapshotTrailer, aside: treePoll.folder)
         database.saved(zxid, now)
+        treeWasReplaced()
     }
 
     /// Writes the membership to `/zookeeper/config`, with its version as the zxid.

@@ -38,6 +38,8 @@ extension Replica {
             isEarlyError = true
         }
         if case .reconfig = body {
+            // The leader may have resigned instead.
+            guard isInOwnEpoch else { return nil }
             log(.info, "Proposing the reconfig \(zxid) for \(administrator(credentials))")
         }
         if let exceeded = preparation.exceededQuota { noteExceeded(exceeded) }
@@ -58,8 +60,10 @@ extension Replica {
         return MembershipState(
             committed: peer.membership, lastSeen: peer.lastSeenMembership,
             voterCountMin: settings.standaloneEnabled ? 2 : 1, canActivate: peer.canActivate,
-            handOver: { [now] successor in
-                self.peer?.handOver(to: successor, now: now.monotonicMilliseconds) ?? false
+            handOver: { [now] successor, keepsMembers in
+                self.peer?.handOver(
+                    to: successor, keepsMembers: keepsMembers, now: now.monotonicMilliseconds)
+                    ?? false
             },
             explain: { self.log(.warning, $0) })
     }

@@ -91,6 +91,11 @@ extension Replica {
         return earliest == .max ? nil : earliest
     }
 
+    /// Records that the driver's timer has fired `delay` milliseconds late.
+    package func timerFired(lateBy delay: Int64, _ now: Moment) {
+        if delay >= 500 { peer?.stalled(now: now.monotonicMilliseconds) }
+    }
+
     /// Does everything that is due at this time.
     package func hitDeadline(_ now: Moment) {
         self.now = now
@@ -99,6 +104,7 @@ extension Replica {
         updateTreeLimit()
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         checkLeases()
+        pollDigests()
         if hold.nextCheck <= now.monotonicMilliseconds { checkHold() }
         expireSessions()
         expireLocalSessions()
@@ -123,6 +129,7 @@ extension Replica {
         if role == .looking, let peer {
             stopwatch.looked(peer.status.phase, now: now.monotonicMilliseconds, metrics)
         }
+        if hold.isActive, peer?.prospect != hold.prospect { checkHold() }
         if output.run != nil { endRun() }
         if load.hasWaiting { releaseThrottled() }
         continueSnapshot()
@@ -145,12 +152,7 @@ extension Replica {
             }
             appendToLog(proposals.map { LogEntry(zxid: $0.zxid, bytes: $0.bytes) })
         case .flushLog: try disk.flush()
-        case .truncateLog(let zxid):
-            try disk.flush()
-            switch try disk.truncate(to: zxid) {
-            case .truncated: try reloadDatabase()
-            case .needsSnapshot: peer?.truncationRefused(now: now.monotonicMilliseconds)
-            }
+        case .truncateLog(let zxid): try truncateLog(to: zxid)
         case .reloadDatabase: try reloadDatabase()
         case .loadSnapshot(let stream, let zxid): loadSnapshot(stream, zxid)
         case .loadSnapshotPart(let part): loadSnapshot(part: part)
@@ -158,7 +160,7 @@ extension Replica {
         case .saveSnapshot(let zxid): try saveSnapshot(zxid)
         case .sendSnapshot(let link, _): beginTransfer(on: link)
         case .readLog(let link, let start, let end):
-            emit(.readLog(link, after: start, through: end, bytesMax: logReadSizeMax))
+            emit(.readLog(link, after: start, through: end, bytesMax: logReadSizeMax(for: link)))
         case .readMoreLog(let link): emit(.readMoreLog(link))
         case .stopReadingLog(let link): emit(.stopReadingLog(link))
         case .electionDial(let link, _, let endpoint): emit(.electionDial(link, endpoint))
@@ -205,6 +207,7 @@ extension Replica {
         case .sessionLeft(let session): left(session)
         case .syncCompleted: syncCompleted()
         case .touchesConfirmed: touchesConfirmed()
+        case .digestReported(let report, let server): received(report, from: server)
         default: break
         }
     }
@@ -217,12 +220,13 @@ extension Replica {
             if isInOwnEpoch { peer?.answerSync(link) }
             return nil
         }
+        guard let owner = owner(behind: link) else { return nil }
         var reader = JuteReader(request.body.rawSpan)
         do throws(JuteError) {
             let write = try WriteRequest(type: request.type, from: &reader)
             return propose(
                 write, type: request.type, session: request.session, xid: request.cxid,
-                credentials: request.identities, owner: link.map { .learner($0) } ?? .local)
+                credentials: request.identities, owner: owner)
         } catch {
             // The learner waits for a result, so this failure needs a transaction too.
             return propose(error: .marshallingError, session: request.session, xid: request.cxid)
@@ -269,6 +273,8 @@ extension Replica {
         updateTreeLimit()
         if role != .looking {
             database.caughtUp()
+            // An observer without a log has saved no snapshot.
+            treePoll.folder = nil
             reportUnknownACLs()
             stopwatch.took(role, now: now.monotonicMilliseconds, metrics)
         }

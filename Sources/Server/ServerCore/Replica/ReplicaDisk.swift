@@ -59,9 +59,9 @@ package protocol ReplicaDisk: AnyObject {
     /// Writes a whole snapshot and waits until it is durable.
     ///
     /// Older log files that could bring back data missing from the snapshot are moved out of the
-    /// way.
+    /// way. `aside` names a folder for the former snapshots and logs; with nil they are deleted.
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, aside: String?
     ) throws(StorageError)
 
     /// Returns the bytes of all snapshots and of all logs.

@@ -129,6 +129,8 @@ package struct ReplicaSettings: Sendable {
         min(packetSizeMax ?? requestSizeMax * 2, Transaction.sizeMax) - Transaction.overhead
     }
 
+    /// Whether this server replaces a tree that differs from the majority's (`aviary.repairTree`).
+    package var repairsTree = true
     /// Whether connections outlive a leader (`aviary.keepConnections`).
     var keepsConnections: Bool { quorum?.logsSessionMoves ?? false }
 

@@ -18,7 +18,7 @@ struct MembershipState {
     /// Makes another server the leader after the next change.
     ///
     /// Returns false if that is not possible.
-    let handOver: (ServerID) -> Bool
+    let handOver: (ServerID, _ keepsMembers: Bool) -> Bool
     /// Logs the details that the error code does not contain.
     let explain: (String) -> Void
 }
@@ -46,6 +46,7 @@ extension Preparation {
         }
         var (next, successor) = try wanted(request, state)
         try require(next, after: state)
+        let keepsMembers = next == state.committed
         next.version = context.zxid.rawValue
         // All servers read the configuration from its text, so the text must give the same
         // configuration.
@@ -65,7 +66,7 @@ extension Preparation {
         }
         let znode = try existing(Preparation.configurationPath, context)
         try require(.write, on: znode, context)
-        if let successor, !next.isVoter(successor) || !state.handOver(successor) {
+        if let successor, !next.isVoter(successor) || !state.handOver(successor, keepsMembers) {
             state.explain("reconfig: server \(successor) leads already, or is no voting follower")
             throw .newConfigNoQuorum
         }

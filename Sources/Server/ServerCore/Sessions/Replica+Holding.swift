@@ -10,7 +10,7 @@ import Quorum
 
 /// What a server needs to hold its connections between two leaders; times are monotonic milliseconds.
 struct ConnectionHold {
-    /// The longest hold: a server that is cut off must let its clients find another one.
+    /// The longest hold with a poor prospect: the clients must get time to find another server.
     static let patience: Int64 = 3000
 
     /// Whether the connections wait for a leader now.
@@ -22,7 +22,9 @@ struct ConnectionHold {
     /// The last bytes on a quorum link, before the hold.
     var heardAt = Int64.min
     var nextCheck = Int64.max
-    /// Leader only: the time until which learners may still hold their connections.
+    /// The prospect for which `nextCheck` was computed.
+    var prospect = Prospect.open
+    /// Leader only: the time until which learners of an earlier release may still hold their connections.
     var othersHoldUntil = Int64.min
 }
 
@@ -35,6 +37,7 @@ extension Replica {
         guard hold.epoch != nil else { return closeAllSessions() }
         closeClients { $0.state != .fresh && !canOutliveLeader($0) }
         hold.isActive = true
+        peer?.holdConnections(of: hold.epoch)
         checkHold()
     }
 
@@ -54,11 +57,24 @@ extension Replica {
     /// Another leader may count their timeouts already, and each client needs time to find it.
     func checkHold() {
         let time = now.monotonicMilliseconds
-        hold.nextCheck = stopwatch.roleSince + ConnectionHold.patience
+        hold.prospect = peer?.prospect ?? .open
+        // Apache ZooKeeper keeps its clients through an outage of `syncLimit` ticks.
+        let syncTime = settings.quorum.map { $0.tickTime * $0.syncLimit } ?? 0
+        hold.nextCheck = stopwatch.roleSince + max(ConnectionHold.patience, syncTime)
+        var poorSince: Int64?
+        switch hold.prospect {
+        case .open: break
+        case .poor(let since):
+            poorSince = since
+            hold.nextCheck = min(hold.nextCheck, since + ConnectionHold.patience)
+        case .hopeless(let from, let reason):
+            guard time < from else { return giveUpHold(reason) }
+            hold.nextCheck = min(hold.nextCheck, from)
+        }
         guard time < hold.nextCheck else { return giveUpHold("there is no new leader yet") }
         for connection in clients.sorted where connection.state == .established {
             let timeout = Int64(connection.timeout)
-            let end = min(hold.heardAt + timeout / 2, stopwatch.roleSince + timeout / 4)
+            let end = min(hold.heardAt + timeout / 2, poorSince.map { $0 + timeout / 4 } ?? .max)
             if end > time {
                 hold.nextCheck = min(hold.nextCheck, end)
             } else {
@@ -74,6 +90,7 @@ extension Replica {
     func giveUpHold(_ reason: String) {
         guard hold.isActive else { return }
         (hold.isActive, hold.nextCheck) = (false, .max)
+        peer?.holdConnections(of: nil)
         let count = clients.unordered.count { $0.state == .established }
         if count > 0 { log(.info, "Client connections closed, because \(reason): \(count)") }
         closeAllSessions()
@@ -86,15 +103,13 @@ extension Replica {
 
     // MARK: The next leader
 
-    /// Gives up unless the next epoch has begun.
-    ///
-    /// The same leader could still commit the open writes, and a leader in between may not have logged moves.
+    /// Gives up unless the log shows each move of a session, and the result of each open write.
     private func requireSuccessor() {
-        guard peer?.epochOfLoggedMoves != hold.epoch?.next else { return }
+        if let epoch = hold.epoch, peer?.continues(epoch) == true { return }
         giveUpHold(
             peer?.epochOfLoggedMoves == nil
-                ? "the new leader does not keep connections" : "the leader is not of the next epoch"
-        )
+                ? "the new leader does not keep connections"
+                : "this server cannot tell what has happened to their requests")
     }
 
     /// Answers the requests before a write that has survived, because its transaction is applied next.
@@ -121,6 +136,7 @@ extension Replica {
             epoch: settings.keepsConnections ? peer?.epochOfLoggedMoves : nil,
             hadExtendedWrites: leaderResolvesExtendedWrites, heardAt: now.monotonicMilliseconds)
         guard wasActive else { return }
+        peer?.holdConnections(of: nil)
         hold.othersHoldUntil = now.monotonicMilliseconds + ConnectionHold.patience
         let kept = clients.sorted.filter { $0.state == .established && adopt($0) }
         // The commit of an ephemeral znode confirms a lease only if the touch came first.

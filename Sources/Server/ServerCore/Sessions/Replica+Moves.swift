@@ -13,12 +13,19 @@ enum SessionTaker {
 }
 
 extension Replica {
+    /// Returns the learner on a link, or this server for no link; nil if that learner has gone.
+    func owner(behind link: LinkID?) -> SessionOwner? {
+        guard let link else { return .local }
+        return peer?.learner(on: link).map { .learner($0.server) }
+    }
+
     /// Gives a session to its new connection, on a leader or a standalone server.
     func move(_ session: SessionID, to taker: SessionTaker, timeout: Int32) {
         guard sessions.tracker.touch(session, timeout: timeout, now: now.monotonicMilliseconds)
         else { return answer(taker, about: session) }
-        sessions.tracker[session]?.owner =
-            if case .learner(let link) = taker { .learner(link) } else { .local }
+        let link: LinkID? = if case .learner(let link) = taker { link } else { nil }
+        guard let owner = owner(behind: link) else { return }
+        sessions.tracker[session]?.owner = owner
         guard settings.keepsConnections else { return answer(taker, about: session) }
         guard let zxid = propose(error: .sessionMoved, session: session, xid: .moved) else {
             return

@@ -1,4 +1,4 @@
-import Quorum
+import AviaryRecords
 
 /// The server through which the leader last heard from a session.
 ///
@@ -7,6 +7,6 @@ import Quorum
 enum SessionOwner: Hashable {
     /// A connection to the leader itself.
     case local
-    /// A connection to the learner on this link.
-    case learner(LinkID)
+    /// A connection to this learner, which can keep it through a new link.
+    case learner(ServerID)
 }

@@ -16,6 +16,7 @@ extension Replica {
     /// Compares the tree with the leader's after a transaction.
     ///
     /// The server goes on serving if they differ, because the leader may be the one that is wrong.
+    /// `TreePoll` finds that out.
     func compareDigest(_ transaction: Transaction) {
         guard let digest = transaction.digest, digest.version == TransactionDigest.version else {
             return

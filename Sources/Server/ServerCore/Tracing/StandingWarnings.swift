@@ -53,6 +53,7 @@ extension Replica {
             ("clients", clientCertificateWarnings),
             ("counters", counterWarnings), ("disks", diskWarnings),
             ("files", warnings.fileProblems.map { StandingWarning($0) }),
+            ("health", symptoms.map { StandingWarning($0) }),
             ("memory", memoryWarnings),
             ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
         ] + (warnings.pod.map { [(kind: "pod", all: $0)] } ?? [])

@@ -135,7 +135,7 @@ final class ServerDisk: ReplicaDisk {
     func abandonSnapshot() { snapshots.abandon() }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, aside: String?
     ) throws(StorageError) {
         // The new tree can be larger than the one for which there is room.
         keeper?.check()
@@ -144,7 +144,7 @@ final class ServerDisk: ReplicaDisk {
         let file = try snapshots.write(zxid, body, trailer, in: place)
         guard let succession, place != directories else {
             return try directories.keepOnlySnapshot(
-                file, in: fileSystem, isNotingZxid: recovery.isNotingZxids)
+                file, in: fileSystem, isNotingZxid: recovery.isNotingZxids, aside: aside)
         }
         // Nothing is queued, so no thread uses the former directories.
         let promised = try epochs.stored().accepted

@@ -35,6 +35,7 @@ extension RunningServer {
         settings.multiReadCountMax = configuration.multiReadCountMax
         settings.multiReadSizeMax = configuration.multiReadSizeMax
         settings.digestEnabled = configuration.digestEnabled
+        settings.repairsTree = configuration.repairsTree
         settings.reconfigEnabled = configuration.reconfigEnabled
         settings.standaloneEnabled = configuration.standaloneEnabled
         settings.lastSeenMembership = isAlone ? nil : files.proposedMembership

@@ -366,6 +366,7 @@ final class PeerTransport {
     func close(_ link: LinkID) {
         guard let channel = channels.removeValue(forKey: link) else { return }
         unflushed.remove(link)
+        channel.flush()
         guard channel.isWritable else { return channel.close(promise: nil) }
         // Close only after the output has been sent: a new channel writes later, and a greeting
         // that asks for a call would be lost. The time is limited, because a peer may read nothing.

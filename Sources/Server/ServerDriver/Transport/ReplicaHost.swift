@@ -302,9 +302,16 @@ final class ReplicaHost {
         deadline?.task.cancel()
         // The delay must not be 0: the loop would then run due tasks without ever reading from a
         // socket.
-        let wait = max(1, wanted - Clock.now().monotonicMilliseconds)
+        let now = Clock.now().monotonicMilliseconds
+        let wait = max(1, wanted - now)
         let host = NIOLoopBound(self, eventLoop: loop)
+        // A server without a leader blocks on its disk, which is no stall.
+        let due = replica.isServing ? now + wait : nil
         let task = loop.scheduleTask(in: .milliseconds(wait)) {
+            if let due {
+                let now = Clock.now()
+                host.value.replica.timerFired(lateBy: now.monotonicMilliseconds - due, now)
+            }
             host.value.deadline = nil
             host.value.continueDownloads()
             host.value.tell { $0.hitDeadline($1) }

@@ -59,8 +59,10 @@ extension DataDirectories {
     /// had, and to fall back on an old snapshot would leave a gap.
     ///
     /// `isNotingZxid`: the zxid of the snapshot is added to the `KnownZxids`.
+    /// `aside`: a folder beside the old files, into which they move; with nil they are deleted.
     package func keepOnlySnapshot(
-        _ kept: DataFile, in fileSystem: any FileSystem, isNotingZxid: Bool = false
+        _ kept: DataFile, in fileSystem: any FileSystem, isNotingZxid: Bool = false,
+        aside: String? = nil
     ) throws(StorageError) {
         guard try SnapshotProbe.isPlausible(kept, in: fileSystem) else {
             throw StorageError(
@@ -73,17 +75,27 @@ extension DataDirectories {
         // Remove the log first. While the old history has a snapshot later than the new one, the
         // rest of the log would continue that snapshot, and leave a gap after the new one.
         try removeFromTheEnd(
-            DataFile.list(.log, in: logs, of: fileSystem), in: fileSystem)
-        for file in others { try fileSystem.remove(file.path) }
+            DataFile.list(.log, in: logs, of: fileSystem), aside: aside, in: fileSystem)
+        for file in others { try remove(file, aside: aside, in: fileSystem) }
         try fileSystem.syncDirectory(snapshots)
         if isNotingZxid { known.add(kept.zxid) }
     }
 
+    private func remove(
+        _ file: DataFile, aside: String?, in fileSystem: any FileSystem
+    ) throws(StorageError) {
+        guard let aside else { return try fileSystem.remove(file.path) }
+        let folder = "\(file.directory)/\(aside)"
+        if try !fileSystem.exists(folder) { try fileSystem.makeDirectory(folder) }
+        try fileSystem.rename(file.path, to: "\(folder)/\(file.name)")
+        try fileSystem.syncDirectory(folder)
+    }
+
     private func removeFromTheEnd(
-        _ files: [DataFile], in fileSystem: any FileSystem
+        _ files: [DataFile], aside: String? = nil, in fileSystem: any FileSystem
     ) throws(StorageError) {
         for file in files.reversed() {
-            try fileSystem.remove(file.path)
+            try remove(file, aside: aside, in: fileSystem)
             // Sync after each removal, because a directory may not keep the order of its changes.
             try fileSystem.syncDirectory(file.directory)
         }

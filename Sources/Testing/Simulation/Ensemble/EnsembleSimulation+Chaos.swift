@@ -14,6 +14,25 @@ extension EnsembleSimulation {
         .misdirectedWrite,
     ]
 
+    /// Executes the part of the run that has faults.
+    func runFaults() {
+        guard let sickness else {
+            queue.schedule(.chaos, at: 500_000)
+            return run(until: limits.chaosTime ?? chaosTime)
+        }
+        for number in sickness.writers.indices {
+            queue.schedule(.writer(number), at: random.number(400_000...500_000))
+        }
+        sickness.run()
+    }
+
+    /// Lets a steady writer act, and schedules its next write.
+    func write(_ number: Int) {
+        guard !isCalm else { return }
+        sickness?.writers[number].act()
+        queue.schedule(.writer(number), at: now + SteadyWriter.interval)
+    }
+
     /// Injects one fault and schedules the next one.
     func doHarm() {
         if isCalm { return }

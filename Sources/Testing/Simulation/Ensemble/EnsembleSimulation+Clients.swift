@@ -22,7 +22,8 @@ extension EnsembleSimulation {
                 inspect(number)
             } else if clients[number].isOperator {
                 operate(number)
-            } else if admin is SupervisedRepairs || holders != nil && !movesLeader,
+            } else if admin is SupervisedRepairs || sickness != nil
+                || holders != nil && !movesLeader,
                 random.chance(7, in: 8)
             {
                 // Most of such a run is waiting time.

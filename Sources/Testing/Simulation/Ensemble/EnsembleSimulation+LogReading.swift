@@ -8,7 +8,8 @@ import Storage
 
 extension EnsembleSimulation {
     func scheduleLogRead(_ host: Int, _ link: LinkID) {
-        let time = now + random.number(random.chance(1, in: 20) ? 10_000...400_000 : 50...5000)
+        let isSlow = sickness == nil && random.chance(1, in: 20)
+        let time = now + random.number(isSlow ? 10_000...400_000 : 50...5000)
         queue.schedule(.logRead(host: host, life: servers[host].life, link), at: time)
     }
 

@@ -24,6 +24,12 @@ extension EnsembleSimulation {
         quorum.logsSessionMoves =
             (movesLeader || seed % 4 != 1 && powerGoesAt == nil)
             && (seed % 11 != 0 || server.id != ServerID(3))
+        if sickness != nil {
+            // The default limits, of 20 and 10 seconds.
+            (quorum.initLimit, quorum.syncLimit, quorum.connectTimeout) = (100, 50, 5000)
+            (quorum.logsSessionMoves, quorum.pendingSizeMax) = (true, .max)
+            quorum.committedLogCountMax = seed % 2 == 0 ? 500 : 20
+        }
         var settings = ReplicaSettings(
             server: server.id, quorum: quorum, membership: server.files.committed)
         settings.reconfigEnabled = isReconfiguring
@@ -32,6 +38,11 @@ extension EnsembleSimulation {
         settings.lastSeenMembership = server.files.proposed
         settings.tickTimeMilliseconds = Int32(EnsembleSimulation.tickTime)
         settings.snapshotTransactionCount = snapshotTransactionCount
+        if sickness != nil {
+            (settings.sessionTimeoutMillisecondsMax, settings.snapshotTransactionCount) = (
+                40_000, 2000
+            )
+        }
         // Much happens between small slices.
         if seed % 5 < 2 || seed % 10 == 7 { settings.transferSliceBytes = 200 }
         settings.shares = ShareSettings()

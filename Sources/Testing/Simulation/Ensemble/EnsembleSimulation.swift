@@ -18,6 +18,7 @@ package final class EnsembleSimulation {
         case client(Int)
         case guest(Int)
         case holders
+        case writer(Int)
         case stranded(host: Int, StrandedStep)
         case depose(host: Int, isCutOff: Bool)
         case chaos
@@ -88,6 +89,8 @@ package final class EnsembleSimulation {
     private(set) var guests: RecipeGuests?
     /// The clients that hold locks; nil in most runs.
     private(set) var holders: LockHolders?
+    /// The partial faults, in place of all others; nil in most runs.
+    private(set) var sickness: Sickness?
     /// The losses of disks that are only imagined; nil in most runs.
     private let disasters: Disasters?
     /// Whether servers lose whole files in this run; only then do they keep their `KnownZxids`.
@@ -123,7 +126,7 @@ package final class EnsembleSimulation {
         limits: RunLimits = RunLimits(), powerGoesAt: CrashPoint? = nil, isTraced: Bool = false,
         naming: ServerNaming = .plain, operator admin: (any SimulatedOperator)? = nil,
         guestCount: Int = 0, hasDisasters: Bool = false, losesFiles: Bool = false,
-        hasLockHolders: Bool = false, movesLeader: Bool = false
+        hasLockHolders: Bool = false, movesLeader: Bool = false, isSick: Bool = false
     ) {
         self.seed = seed
         self.powerGoesAt = powerGoesAt
@@ -143,7 +146,7 @@ package final class EnsembleSimulation {
         self.network = SimulatedNetwork(random: random.fork())
         let voters = admin == nil ? [3, 3, 3, 5][random.below(4)] : 3
         let observers = admin == nil ? [0, 0, 1][random.below(3)] : 0
-        self.isReconfiguring = admin != nil || movesLeader || random.chance(1, in: 2)
+        self.isReconfiguring = admin != nil || movesLeader || !isSick && random.chance(1, in: 2)
         let spares = admin != nil ? 9 : isReconfiguring ? random.number(0...2) : 0
         let members = (1...voters + observers).map { number in
             naming.member(number, number <= voters ? .participant : .observer)
@@ -162,13 +165,13 @@ package final class EnsembleSimulation {
         let counts = admin == nil ? [10, 60, 60] : [60, 60, 200]
         self.snapshotTransactionCount = counts[random.below(3)]
         self.snapshotsAtStart = random.chance(1, in: 3)
-        self.paddingMax = [0, 0, 2000][random.below(3)]
+        self.paddingMax = isSick ? 0 : [0, 0, 2000][random.below(3)]
         let areClocksSkewed = random.chance(1, in: 2)
         self.echo = ElectionEcho(random: random.fork())
         self.clientsRepeat = random.chance(1, in: 2)
         self.preallocationMax = [0, 0, 3000, 20_000][random.below(4)]
         self.random = random
-        let rates: ClosedRange<Int64> = hasLockHolders ? 990...1010 : 900...1100
+        let rates: ClosedRange<Int64> = hasLockHolders || isSick ? 990...1010 : 900...1100
         for number in 1...voters + observers + spares {
             let server = SimulatedServer(
                 id: naming.id(number), joining: naming.member(number, .observer),
@@ -178,14 +181,19 @@ package final class EnsembleSimulation {
             server.isKnown = number <= voters + observers
             servers.append(server)
         }
+        addClients()
+        if hasLockHolders { holders = LockHolders(self, random: SeededGenerator(seed: ~seed)) }
+        if isSick { sickness = Sickness(self, random: SeededGenerator(seed: ~seed)) }
+        if guestCount > 0 {
+            guests = RecipeGuests(self, count: guestCount, random: SeededGenerator(seed: ~seed))
+        }
+    }
+
+    private func addClients() {
         for number in 0..<(admin == nil ? 4 : 5) {
             var client = SimulatedClient(number: number, host: servers.count + number)
             client.isOperator = number == 4
             clients.append(client)
-        }
-        if hasLockHolders { holders = LockHolders(self, random: SeededGenerator(seed: ~seed)) }
-        if guestCount > 0 {
-            guests = RecipeGuests(self, count: guestCount, random: SeededGenerator(seed: ~seed))
         }
     }
 
@@ -211,8 +219,7 @@ package final class EnsembleSimulation {
             queue.schedule(.guest(guest), at: 400_000)
         }
         if holders != nil { queue.schedule(.holders, at: 200_000) }
-        queue.schedule(.chaos, at: 500_000)
-        run(until: limits.chaosTime ?? chaosTime)
+        runFaults()
         if disasters != nil { return failure }
         heal()
         if admin != nil {
@@ -266,7 +273,7 @@ package final class EnsembleSimulation {
             case .closed(_, let host), .deadline(let host, _), .synced(let host, _, _),
                 .logRead(let host, _, _):
                 host
-            case .start, .client, .guest, .holders, .stranded, .depose, .chaos: nil
+            case .start, .client, .guest, .holders, .writer, .stranded, .depose, .chaos: nil
             }
         return host.flatMap { $0 < servers.count ? servers[$0] : nil }
     }
@@ -294,6 +301,7 @@ package final class EnsembleSimulation {
         case .holders:
             holders?.act()
             if !isCalm { queue.schedule(.holders, at: now + 4000) }
+        case .writer(let number): write(number)
         case .stranded(let host, let step): goOn(step, host)
         case .depose(let host, let isCutOff): depose(host, isCutOff: isCutOff)
         case .chaos: doHarm()
@@ -311,6 +319,7 @@ package final class EnsembleSimulation {
             deliverToServer(event, at: end, to: host)
         } else if host >= LockHolders.firstHost {
             holders?.received(event, at: end, host: host)
+            sickness?.writers[host - SteadyWriter.firstHost].received(event, at: end)
         } else if host >= RecipeGuests.firstHost {
             guests?.received(event, at: end, host: host)
         } else {
@@ -363,7 +372,9 @@ package final class EnsembleSimulation {
                 : admin == nil ? "ensemble" : admin is SupervisedRepairs ? "repairs" : "planned"
             let kind =
                 disasters != nil
-                ? "disasters" : movesLeader ? "moves" : holders != nil ? "locks" : usual
+                ? "disasters"
+                : movesLeader
+                    ? "moves" : holders != nil ? "locks" : sickness != nil ? "sickness" : usual
             failure = "\(kind) seed \(seed), \(now) us: \(reason)"
             trace { reason }
         }

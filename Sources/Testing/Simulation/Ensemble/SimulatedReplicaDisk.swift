@@ -114,6 +114,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
 
     func append(_ entries: [LogEntry]) {
         checker?.appended(server, entries)
+        takenBackTo = nil
         queue += entries
     }
 
@@ -320,17 +321,19 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, aside: String?
     ) throws(StorageError) {
         try flush()
         fileSystem.activity = .saving
         defer { fileSystem.activity = nil }
         log.reset()
+        takenBackTo = nil
         durable = min(durable, zxid)
         var writer = try SnapshotFileWriter(zxid, in: directories.snapshots, of: fileSystem)
         for slice in body { try writer.append(slice) }
         let file = try writer.finish(trailer)
-        try directories.keepOnlySnapshot(file, in: fileSystem, isNotingZxid: isNotingZxids)
+        try directories.keepOnlySnapshot(
+            file, in: fileSystem, isNotingZxid: isNotingZxids, aside: aside)
         durable = zxid
     }
 

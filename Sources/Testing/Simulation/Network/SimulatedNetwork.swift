@@ -112,6 +112,8 @@ package final class SimulatedNetwork {
     private var connections: [Connection?] = [nil]
     private var listening: Set<Int> = []
     private var blocked: Set<Int> = []
+    /// The links that lose large packets.
+    private var narrow: Set<Int> = []
     /// The delays of single slow links.
     private var slow: [Int: ClosedRange<Int64>] = [:]
     /// The messages sent since the last call of `takeDepartures`, with their arrival times.
@@ -226,18 +228,22 @@ package final class SimulatedNetwork {
     /// Their connections stay open.
     package func block(from: Int, to: Int) { blocked.insert(from * 64 + to) }
 
+    /// Holds back large messages from one host to another, and all that follow on their connections.
+    func narrow(from: Int, to: Int) { narrow.insert(from * 64 + to) }
+
     /// Sets the delay of all messages from one host to another, in microseconds.
     package func slowDown(from: Int, to: Int, _ delay: ClosedRange<Int64>) {
         slow[from * 64 + to] = delay
     }
 
     /// Whether messages are held back or very slow between some hosts.
-    package var isImpaired: Bool { !blocked.isEmpty || !slow.isEmpty }
+    package var isImpaired: Bool { !blocked.isEmpty || !slow.isEmpty || !narrow.isEmpty }
 
     /// Ends all partitions and slow links, and sends the messages that were held back.
     package func heal(now: Int64) {
         blocked = []
         slow = [:]
+        narrow = []
         for number in connections.indices {
             guard let connection = connections[number] else { continue }
             for side in 0...1 {
@@ -268,6 +274,12 @@ package final class SimulatedNetwork {
         let end = transit.to
         guard let connection = connections[end.connection] else { return nil }
         let host = connection[end.side].host
+        if !narrow.isEmpty, case .bytes(let bytes) = transit.payload, bytes.count > 1400,
+            narrow.contains(connection[end.opposite.side].host * 64 + host)
+        {
+            connection[end.side].held.append(transit)
+            return nil
+        }
         if !blocked.isEmpty || !connection[end.side].held.isEmpty {
             let from = connection[end.opposite.side].host
             if !connection[end.side].held.isEmpty || blocked.contains(from * 64 + host) {

@@ -156,7 +156,7 @@ extension QuorumSimulation {
             servers[host].peer?.answerRevalidate(link, session, isValid: true)
         case .revalidated, .touchesConfirmed:
             count("revalidated")
-        case .sessionsTouched, .membershipProposed, .membershipCommitted:
+        case .sessionsTouched, .digestReported, .membershipProposed, .membershipCommitted:
             break
         case .note(let text, _): trace { "\(id) \(text)" }
         case .fatal(_, let reason):

@@ -67,6 +67,8 @@ enum QuorumTranscript {
         case .observerInfo: "OBSERVERINFO"
         case .leaderInfo: "LEADERINFO"
         case .ackEpoch: "ACKEPOCH"
+        case .delay: "DELAY"
+        case .resignation: "RESIGNATION"
         default: "packet \(kind.rawValue)"
         }
     }

@@ -22,6 +22,8 @@ package struct SimulationRun: Sendable {
         case files
         /// Complete servers that reboot or lose their host, and two supervisors that repair them.
         case repairs
+        /// Complete servers with partial faults, whose clients must make progress.
+        case sickness
     }
 
     /// The result of a run.
@@ -83,7 +85,7 @@ package struct SimulationRun: Sendable {
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
                 counts: simulation.counts)
-        case .ensemble, .planned, .recipes, .locks, .moves, .disasters, .files, .repairs:
+        case .ensemble, .planned, .recipes, .locks, .moves, .disasters, .files, .repairs, .sickness:
             let simulation = EnsembleSimulation(
                 seed: seed, limits: limits, isTraced: isTraced,
                 operator: kind == .planned
@@ -91,7 +93,7 @@ package struct SimulationRun: Sendable {
                     : kind == .repairs ? SupervisedRepairs(seed: seed) : nil,
                 guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters,
                 losesFiles: kind == .files, hasLockHolders: kind == .locks || kind == .moves,
-                movesLeader: kind == .moves)
+                movesLeader: kind == .moves, isSick: kind == .sickness)
             let failure = simulation.run()
             return Report(
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,

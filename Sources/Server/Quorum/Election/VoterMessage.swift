@@ -1,0 +1,91 @@
+import AviaryJute
+package import AviaryRecords
+
+/// A question or an answer on the election port, while there is a leader.
+///
+/// No other frame has its size. It is shorter than a notification, so an earlier release skips it.
+enum VoterMessage: Equatable {
+    /// Asks for an echo of the sender's time.
+    case probe(time: Int64)
+    case echo(time: Int64)
+    case digest(DigestReport)
+
+    private static let size = 24
+
+    init?(payload: [UInt8]) {
+        guard payload.count == VoterMessage.size else { return nil }
+        var reader = JuteReader(payload.rawSpan)
+        guard let kind = try? reader.readInt64(), let first = try? reader.readInt64(),
+            let second = try? reader.readInt64()
+        else { return nil }
+        switch kind {
+        case 1: self = .probe(time: first)
+        case 2: self = .echo(time: first)
+        case 3, 4:
+            self = .digest(
+                DigestReport(Zxid(first), UInt64(bitPattern: second), isQuestion: kind == 3))
+        default: return nil
+        }
+    }
+
+    var frame: [UInt8] {
+        let numbers: [Int64] =
+            switch self {
+            case .probe(let time): [1, time, 0]
+            case .echo(let time): [2, time, 0]
+            case .digest(let report):
+                [report.isQuestion ? 3 : 4, report.zxid.rawValue, Int64(bitPattern: report.digest)]
+            }
+        return FrameStream.frame { for number in numbers { $0.writeInt64(number) } }
+    }
+}
+
+/// The digest of the sender's tree after a transaction.
+package struct DigestReport: Equatable, Sendable {
+    package let zxid: Zxid
+    package let digest: UInt64
+    /// Whether the sender wants the receiver's digest at that zxid.
+    package let isQuestion: Bool
+
+    package init(_ zxid: Zxid, _ digest: UInt64, isQuestion: Bool) {
+        (self.zxid, self.digest, self.isQuestion) = (zxid, digest, isQuestion)
+    }
+}
+
+extension QuorumPeer {
+    mutating func tellVoters(_ message: VoterMessage, except server: ServerID? = nil) {
+        for voter in context.everyVoter where voter != settings.myID && voter != server {
+            mesh.send(frame: message.frame, to: voter, &context)
+        }
+    }
+
+    mutating func received(_ message: VoterMessage, from server: ServerID) {
+        switch message {
+        case .probe(let time):
+            mesh.send(frame: VoterMessage.echo(time: time).frame, to: server, &context)
+        case .echo(let time): learner?.comparison?.answered(time, by: server, now: context.now)
+        case .digest(let report): context.effects.addLocal(.digestReported(report, by: server))
+        }
+    }
+
+    /// Sends a digest to one server, or else to all voters; only while all of them are Aviary.
+    package mutating func send(_ report: DigestReport, to server: ServerID? = nil) {
+        guard leader?.signs.haveBegun ?? (learner?.watch != nil), !context.isBackup(settings.myID)
+        else { return }
+        guard let server else { return tellVoters(.digest(report)) }
+        mesh.send(frame: VoterMessage.digest(report).frame, to: server, &context)
+    }
+
+    /// Returns whether these servers are a quorum.
+    package func isQuorum(_ servers: Set<ServerID>) -> Bool { context.isQuorum(servers) }
+
+    /// Leaves the present role. This server serves again after a leader has sent it a snapshot.
+    package mutating func giveUpTree(now: Int64) {
+        context.now = now
+        context.health.hasWrongTree = true
+        let reason = "the tree of this server differs from the majority's"
+        leader?.end(reason)
+        learner?.end(reason)
+        settle()
+    }
+}

@@ -1,0 +1,118 @@
+import AviaryRecords
+
+/// What a server knows about its own disk, process and links; times are monotonic milliseconds.
+struct Health {
+    var disk = SyncTimes()
+    /// The links to other voters.
+    var links: [ServerID: LinkDelay] = [:]
+    /// The times when this process did not run.
+    var pauses = Incidents()
+    /// The times when this server heard nothing from its leader, or from its followers.
+    var outages = Incidents()
+    /// Whether the leader has found that the links of this server are slow.
+    var hasSlowLinks = false
+    /// Whether a majority has another tree. This server then neither leads nor serves.
+    var hasWrongTree = false
+
+    /// Forgets the verdicts of the last leader; the usual round trips stay.
+    mutating func roleEnded() {
+        hasSlowLinks = false
+        links = links.mapValues { LinkDelay(usual: $0.usual) }
+    }
+}
+
+/// How long the log takes to become durable.
+struct SyncTimes {
+    /// The beginning of the sync under way; nil if the whole log is durable.
+    private(set) var openSince: Int64?
+    private var last: Int64 = 0
+    private var lastEnd: Int64 = 0
+    /// The shorter one of the last two syncs. One long sync may have been a pause of the process.
+    private var steady: Int64 = 0
+
+    mutating func update(isDurable: Bool, now: Int64) {
+        openSince = isDurable ? nil : openSince ?? now
+    }
+
+    mutating func synced(now: Int64) {
+        guard let since = openSince.take() else { return }
+        (steady, last, lastEnd) = (min(last, now - since), now - since, now)
+    }
+
+    /// Returns the time of the recent syncs; 0 if there was none in the last minute.
+    func usual(now: Int64) -> Int64 { now - lastEnd < 60_000 ? steady : 0 }
+
+    func hangs(now: Int64) -> Bool { now - (openSince ?? now) >= 1000 }
+
+    func isSlow(now: Int64) -> Bool {
+        usual(now: now) >= 100 || hangs(now: now) || openSince != nil && last >= 1000
+    }
+}
+
+/// Events of which one is chance, and two in a short time are a fault.
+struct Incidents {
+    /// The longest time between two events that belong together, and after the last one.
+    private static let gap: Int64 = 10_000
+
+    private var last: Int64?
+    private var isRepeated = false
+
+    mutating func add(now: Int64) {
+        isRepeated = last.map { now - $0 < Incidents.gap } ?? false
+        last = now
+    }
+
+    func areFrequent(now: Int64) -> Bool { isRepeated && now - (last ?? now) < Incidents.gap }
+}
+
+extension QuorumPeer {
+    /// Returns a sentence for each fault that this server has found in itself.
+    package func symptoms(now: Int64) -> [String] {
+        let health = context.health
+        let all: [(Bool, String)] = [
+            (
+                health.disk.isSlow(now: now),
+                health.disk.hangs(now: now)
+                    ? "its disk has not finished a sync for over a second"
+                    : "its disk needs over 100 ms for a sync"
+            ),
+            (
+                health.pauses.areFrequent(now: now),
+                "its process stalls again and again for half a second or more"
+            ),
+            (
+                health.hasSlowLinks,
+                "heartbeats are late: its network is slow or loses packets, or it lacks processor time"
+            ),
+            (
+                health.outages.areFrequent(now: now),
+                "it loses contact with other servers again and again"
+            ),
+        ]
+        return all.filter(\.0).map(\.1)
+    }
+
+    /// Returns why this server serves no clients.
+    package func obstacle(now: Int64) -> String {
+        if context.health.hasWrongTree {
+            return "its tree differs from the majority's, and it waits for a copy"
+        }
+        if activity == .flushing { return "it waits for its disk to finish a sync" }
+        if leader != nil { return "it was elected, and waits for a majority at its quorum port" }
+        guard let learner else {
+            if let leader = election.leaderOfOthers(context) {
+                return "the others follow server \(leader), and it cannot reach that server"
+            }
+            let heard = election.lookers.union(election.settled.keys).sorted()
+            let names = heard.map(\.description).joined(separator: ", ")
+            return "it looks for a leader, and has heard from "
+                + (heard.isEmpty ? "no other voter" : "these voters: \(names)")
+        }
+        if learner.phase == .dialing {
+            return "it cannot connect to the quorum port of server \(learner.master)"
+        }
+        return "it copies data from server \(learner.master)"
+            + (now - learner.lastHeard < 1000
+                ? "" : ", but nothing arrives. Check the link and its MTU")
+    }
+}
