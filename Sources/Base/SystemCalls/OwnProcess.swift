@@ -200,6 +200,11 @@ package enum OwnMachine {
         #endif
     }
 
+    /// Returns whether it takes too long to create, sync and remove a file. The caller never waits longer.
+    package static func diskHangs(at path: String, milliseconds: Int) -> Bool {
+        unsafe aviary_disk_hangs(path, Int32(milliseconds)) == 1
+    }
+
     package static var coreCount: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
 
     /// The memory in bytes.

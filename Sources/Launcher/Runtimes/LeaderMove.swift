@@ -117,7 +117,8 @@ package final class LeaderMove {
             }
             if leader == id { return count }
             switch await session.handOver(to: id, members: nil, version: committed.version) {
-            case nil: count += 1
+            // A leader with a slow disk resigns instead of answering.
+            case nil, .connectionLoss?: count += 1
             case .badArguments? where folder == nil: return nil
             case .badArguments?: throw runtime.refused(.unimplemented, .confirm)
             case let code? where [.noAuth, .reconfigDisabled, .unimplemented].contains(code):

@@ -51,7 +51,8 @@ extension Doctor {
             findings.append(
                 Finding(
                     "disk-slow", .warning, server: server.id,
-                    "a sync takes \(Int(sync.rounded())) ms at \(directory.path): every write "
+                    "a sync \(sync == MachineProbe.syncTimeout ? "has not ended after" : "takes") "
+                        + "\(Int(sync.rounded())) ms at \(directory.path): every write "
                         + "waits for a sync on a majority of the servers",
                     remedy: editSpec(
                         facts.isPlanned

@@ -64,11 +64,20 @@ extension Doctor {
         address.hasPrefix("127.") || address == "::1"
     }
 
+    /// Returns what a server says about why it does not serve, as the end of a sentence.
+    private func causes(_ server: ServerFacts) -> String {
+        let texts = server.warnings.filter { $0.kind == .health }.map(\.text)
+        return texts.isEmpty ? "" : ": " + texts.joined(separator: "; ")
+    }
+
     private func unanswered(_ server: ServerFacts) -> Finding {
-        if margin.mayFail == nil, server.hasAnswered || facts.isInPod {
+        let isShort = margin.mayFail == nil
+        if isShort && (server.hasAnswered || facts.isInPod) || !causes(server).isEmpty {
             return Finding(
-                "server-silent", .error, server: server.id, "server \(server.id) serves no clients",
-                remedy: bringBackMajority)
+                "server-silent", .error, server: server.id,
+                "server \(server.id) serves no clients" + causes(server),
+                remedy: isShort ? bringBackMajority : byHand("check that machine, and read its log")
+            )
         }
         return Finding(
             "server-silent", .error, server: server.id,
@@ -98,7 +107,7 @@ extension Doctor {
         let remedy = epochBeforePromise(of: server) == nil ? next : replacement(of: server)
         return Finding(
             "server-silent", .error, server: server.id,
-            "server \(server.id) runs but answers no clients",
+            "server \(server.id) runs but answers no clients" + causes(server),
             remedy: margin.mayFail == nil ? bringBackMajority : remedy)
     }
 

@@ -15,11 +15,26 @@ extension Doctor {
         for server in facts.servers {
             // The comparison of all trees says more than one server can.
             for warning in server.allWarnings where warning.kind != .tree {
+                // The finding about a server that does not serve has its causes.
+                if warning.kind == .health, server.mode == nil { continue }
                 if ids[warning] == nil { order.append(warning) }
                 if ids[warning]?.last != server.id { ids[warning, default: []].append(server.id) }
             }
         }
-        return order.map { finding(of: $0, ids[$0] ?? []) }
+        return order.map { finding(of: $0, ids[$0] ?? []) } + unchecked
+    }
+
+    /// Names the servers of which only their answers are known.
+    private var unchecked: [Finding] {
+        let ids = facts.servers.filter { $0.mode != nil && !$0.tellsHealth }.map(\.id)
+        guard facts.isExternal, !ids.isEmpty else { return [] }
+        return [
+            Finding(
+                "health-unchecked", .hint,
+                "the disks and links of \(named(ids)) were not checked: Apache ZooKeeper and Aviary "
+                    + "before 0.3 do not report them",
+                remedy: byHand("watch the metrics fsynctime and quorum_ack_latency"))
+        ]
     }
 
     private func finding(of warning: ServerWarning, _ ids: [Int]) -> Finding {
@@ -31,6 +46,7 @@ extension Doctor {
             case .files: "files-damaged"
             case .acls: "acl-unknown"
             case .pod: "pod-warning"
+            case .health: "server-sick"
             case .applications: "application-warning"
             case .clients: "client-certificate-ending"
             case .memory: warning.isError ? "memory-full" : "memory-filling"
@@ -44,6 +60,7 @@ extension Doctor {
         switch kind {
         case .pod:
             return byHand("read the events: kubectl events --for statefulset/\(facts.ensemble)")
+        case .health: return byHand("check that machine: its disk, its network and its load")
         case .clients: return byHand("give the application a new certificate, and restart it")
         case .applications:
             return facts.isExternal

@@ -78,7 +78,7 @@ extension ServerFacts {
         configurationVersion = seen.configurationVersion
         self.lag = lag
         earlyWarnings = seen.earlyWarnings
-        warnings = seen.warnings
+        (warnings, tellsHealth) = (seen.warnings, seen.tellsHealth)
         (isRootOpen, hasApplications) = (seen.isRootOpen, seen.hasApplications)
     }
 }

@@ -153,6 +153,13 @@ extension EnsembleImport {
                 .unreachable,
                 "\(place.text) cannot be asked: \(failure.description). \(failure.advice)")
         }
+        let causes = zip(places, ProbeAddress.diagnoses(places)).flatMap { place, warnings in
+            (warnings ?? []).map { "\n  \(place.text): \($0.text)" }
+        }
+        guard causes.isEmpty else {
+            throw LauncherError(
+                .unreachable, "no server answers clients. Those that run say:" + causes.joined())
+        }
         let text = addresses.servers.map(\.description).joined(separator: ",")
         throw LauncherError(
             .unreachable,

@@ -33,7 +33,7 @@ final class MemberWatch {
         do {
             let seen = try situation(of: ensemble)
             if let rules = spec.repair { try await repair(ensemble, rules, seen) }
-            try await preferLeader(of: spec, seen)
+            try await preferLeader(of: ensemble, seen)
         } catch is ChangeInterrupted {
             return
         } catch {
@@ -195,10 +195,19 @@ final class MemberWatch {
 
     // MARK: The preferred leader
 
-    private func preferLeader(of spec: EnsembleSpec, _ seen: RepairPlanner.Situation) async throws {
+    private func preferLeader(of ensemble: ManagedEnsemble, _ seen: RepairPlanner.Situation)
+        async throws
+    {
+        let spec = ensemble.spec
         let voters = spec.servers.filter { !$0.isObserver }
-        let priorities = voters.reduce(into: [Int: Int]()) { $0[$1.id] = $1.priority ?? 0 }
+        var priorities = voters.reduce(into: [Int: Int]()) { $0[$1.id] = $1.priority ?? 0 }
         let report = seen.isLocked || seen.openGoal != nil ? nil : seen.report
+        if let report {
+            let preferred = priorities.filter {
+                $0.value > priorities[report.leader] ?? 0 && report.present.contains($0.key)
+            }
+            for id in ensemble.sick(among: Array(preferred.keys)) { priorities[id] = nil }
+        }
         guard let id = preference.decide(report, priorities: priorities, now: seen.now) else {
             return
         }

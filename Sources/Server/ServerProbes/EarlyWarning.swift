@@ -1,7 +1,7 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
     case answers, watches, disks, counters, certificates, files, acls, tree, memory, pod
-    case applications, clients
+    case applications, clients, health
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -18,6 +18,7 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
         case .applications: "an application is near its quota, or not protected yet"
         case .clients:
             "the certificate of a connected client expires within 30 days, or has expired"
+        case .health: "the disk, the network or the process is slow or stalls"
         case .pod: "the pod cannot do all its work"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"
@@ -41,7 +42,19 @@ package struct ServerWarning: Hashable, Sendable {
     }
 }
 
+extension ProbeAddress {
+    /// Returns what each server has found in its own disk, process and links; nil if it does not tell.
+    ///
+    /// Aviary answers this also without a leader, and without `mntr` in its whitelist.
+    package static func diagnoses(_ places: [ProbeAddress]) -> [[ServerWarning]?] {
+        ask("srvr?aviary?", places).map(ServerFigures.init).map { $0.hasHealth ? $0.warnings : nil }
+    }
+}
+
 extension ServerFigures {
+    /// Whether the server watches its own health.
+    package var hasHealth: Bool { self["zk_health_early_warnings"] != nil }
+
     /// The warnings in the server's own words; it tells at most ten of each kind.
     package var warnings: [ServerWarning] {
         var all: [ServerWarning] = []

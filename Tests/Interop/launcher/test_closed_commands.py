@@ -80,7 +80,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
     state = urllib.request.Request(do("console", "--print").strip() + "/data/state", headers=operator)
     eventually(lambda: sum(bool(each["zxid"]) for each in json.load(urllib.request.urlopen(state))["servers"]) == 3, 60, every=0.5)
     assert json.loads(do("top", "--by", "kind", "--once", "--json"))["silent"] == []
-    assert [each for each in json.loads(do("doctor", "--json")) if each["code"] != "disk-slow"] == []
+    assert [each for each in json.loads(do("doctor", "--json")) if each["code"] not in ("disk-slow", "server-sick")] == []
     for words in (["elect", "one"], ["watch", "/a", "--now"]):
         typed.add(words[0])
         process = aviary.begin(*words, "--", "sh", "-c", f"touch {tmp_path / words[0]}; sleep 1")

@@ -288,7 +288,7 @@ def test_an_edited_spec_cannot_move_the_folder_on_the_hosts(machines, launcher, 
     launcher("up", "--detach")
 
 
-MACHINE = {"disk-slow", "disk-full"}  # findings about the test machine
+MACHINE = {"disk-slow", "server-sick", "disk-full"}  # findings about the test machine
 
 
 def test_the_doctor_checks_every_host(machines, launcher, tmp_path):

@@ -17,7 +17,7 @@ from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(180)]
 
-MACHINE = {"disk-slow", "disk-full", "files-limited"}  # findings about the test machine, not about the ensemble
+MACHINE = {"disk-slow", "server-sick", "disk-full", "files-limited"}  # findings about the test machine, not about the ensemble
 # Findings about a server that answered too late. On a busy machine they are true for a moment.
 LATE = {"server-silent", "server-behind", "configuration-behind", "no-quorum", "no-margin"}
 

@@ -217,7 +217,7 @@ def test_one_server_tells_of_the_whole_ensemble(make_ensemble, kazoo):
         return state if [each["state"] for each in state["servers"]].count("follower") == 2 else None
     state = eventually(whole, 20, "the state of all servers")
     assert state["asked"] == 1 and state["voters"] == state["answering"] == 3 and state["mayFail"] == 1
-    assert {each["code"] for each in state["findings"]} <= {"disk-slow"} and state["findingsOf"] == "server"
+    assert {each["code"] for each in state["findings"]} <= {"disk-slow", "server-sick"} and state["findingsOf"] == "server"
     assert state["leader"] == ensemble.leader().identity
     ours, theirs, other = state["servers"]
     assert theirs["product"] == "Apache ZooKeeper" and theirs["console"] is None and theirs["received"] > 0

@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.ours, pytest.mark.budget(180)]
 
 Aviary = Callable[..., tuple[int, str, str]]
 Finding = dict[str, Any]
-MACHINE = {"disk-slow", "disk-full", "files-limited"}
+MACHINE = {"disk-slow", "server-sick", "disk-full", "files-limited"}
 
 
 def write_history(folder: pathlib.Path, data: bytes, counter: int = 0, epoch: int = 1) -> None:
@@ -90,8 +90,8 @@ def spec_of(members: list[Server], folder: pathlib.Path) -> str:
     return str(folder / "theirs.yaml")
 
 
-def start_with_trees(aviary: Aviary, *data: bytes, counter: int = 0) -> None:
-    succeed(aviary, "up", "--detach")
+def start_with_trees(aviary: Aviary, *data: bytes, counter: int = 0, spec: tuple[str, ...] = ()) -> None:
+    succeed(aviary, "up", *spec, "--detach")
     succeed(aviary, "down")
     for number, each in enumerate(data, 1):
         write_history(folder_of(aviary, number) / "data" / "version-2", each, counter, epoch=9)
@@ -99,8 +99,9 @@ def start_with_trees(aviary: Aviary, *data: bytes, counter: int = 0) -> None:
 
 
 @pytest.mark.parametrize("leader", [1, 3], ids=["follower", "leader"])
-def test_a_tree_that_differs_is_an_error_until_its_server_is_replaced(aviary: Aviary, kazoo: Any, leader: int) -> None:
-    start_with_trees(aviary, b"right", b"right", b"wrong")
+def test_a_tree_that_differs_is_an_error_until_its_server_is_replaced(aviary: Aviary, kazoo: Any, leader: int, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "local.yaml").write_text("servers: 3\nconfig: {aviary.repairTree: false}\n")
+    start_with_trees(aviary, b"right", b"right", b"wrong", spec=(str(tmp_path / "local.yaml"),))
     succeed(aviary, "leader", "move", str(leader))
     kazoo(servers(aviary)[2]).create("/later")
     found = finding(aviary, "tree-differs")
@@ -122,6 +123,27 @@ def test_a_tree_that_differs_is_an_error_until_its_server_is_replaced(aviary: Av
         client = kazoo(address)
         assert client.get("/a")[0] == b"right" and client.exists("/later")
         assert figures(address)["zk_tree_early_warnings"] == "0"
+
+
+@pytest.mark.parametrize("role", ["follower", "leader"])
+def test_a_server_replaces_a_tree_that_differs_and_keeps_its_files(make_ensemble: Any, kazoo: Any, role: str) -> None:
+    ensemble = make_ensemble(3)
+    odd = ensemble[3 if role == "leader" else 1]
+    for each in ensemble:
+        write_history(each.data / "version-2", b"wrong" if each is odd else b"right")
+    ensemble.start(2, 3).wait_ready()
+    ensemble.start(1).wait_ready()
+    assert f"Mode: {role}" in odd.word("srvr")
+    kazoo(ensemble[2].address).create("/later")
+    eventually(lambda: "The former files are in version-2/differing-" in odd.word("mntr"), 60, "the copy")
+    [kept] = odd.data.glob("version-2/differing-*/snapshot.*")
+    assert b"wrong" in kept.read_bytes()
+    odd.kill()
+    odd.start()
+    for each in ensemble.wait_ready():
+        client = kazoo(each.address)
+        assert client.get("/a")[0] == b"right" and client.exists("/later")
+        assert ("agree on another tree" in each.log) == (each is odd)
 
 
 @pytest.mark.parametrize("odd", [None, 1])
@@ -320,6 +342,7 @@ def test_the_alerts_about_trees_certificates_and_backups_fire(tmp_path: pathlib.
         case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["CertificateExpires"]),
         case('early_warnings{job="zookeeper", key="certificates"}', "1x10", ["TrustedCAExpires"], days=31),
         case('early_warnings{job="zookeeper", key="clients"}', "1x10", ["ClientCertificateExpires"]),
+        case('early_warnings{job="zookeeper", key="health"}', "1x10", ["ServerSick"]),
         case('early_warnings{job="zookeeper", key="counters"}', "1x10", ["TroubleAhead"]),
         case('early_warnings{job="zookeeper", key="tree"}', "0x10", [])]}))
     ran = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)

@@ -131,6 +131,7 @@ struct DoctorTests {
             $0.warnings = [ServerWarning(.certificates, "a.pem", isError: true)]
         },
         .server("files-damaged") { $0.warnings = [ServerWarning(.files, "log.1")] },
+        .server("server-sick") { $0.warnings = [ServerWarning(.health, "its disk hangs")] },
         .server("acl-unknown") { $0.warnings = [ServerWarning(.acls, "/a")] },
         Fault("tree-differs") { $0.treeGroups = [[1, 2], [3]] },
         .server("restart-pending") { $0.pending = [SettingChange("tickTime", "2000", "500")] },

@@ -30,9 +30,13 @@ groups:
         expr: tree_nearly_full{job="zookeeper"} > 0
         annotations: {summary: "{{ $labels.key }} grows at {{ $labels.instance }}: at the memory limit, writes that add data are refused"}
       - alert: TroubleAhead
-        expr: early_warnings{job="zookeeper", key!~"tree|certificates|memory|clients"} > 0
+        expr: early_warnings{job="zookeeper", key!~"tree|certificates|memory|clients|health"} > 0
         for: 5m
         annotations: {summary: "{{ $labels.instance }} warns about its {{ $labels.key }}: type aviary doctor"}
+      - alert: ServerSick
+        expr: early_warnings{job="zookeeper", key="health"} > 0
+        for: 1m
+        annotations: {summary: "the disk, network or process of {{ $labels.instance }} is slow or stalls: type aviary doctor"}
       - alert: TreeDiffers
         expr: early_warnings{job="zookeeper", key="tree"} > 0 or increase(digest_mismatches_count{job="zookeeper"}[10m]) > 0
         annotations: {summary: "{{ $labels.instance }} has other data than the leader: type aviary doctor"}

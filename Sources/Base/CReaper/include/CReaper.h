@@ -6,4 +6,7 @@
 /// Returns 1, or 0 if the system cannot do this.
 int aviary_adopt_orphans(void);
 
+/// Lets a child process create, sync and remove a file. Returns 1 if that takes longer than the given time.
+int aviary_disk_hangs(const char *path, int milliseconds);
+
 #endif

@@ -26,6 +26,9 @@ struct StatusCommand: AsyncParsableCommand {
                     + details.lines.map { "\n" + $0 }.joined()
             )
             for line in found.own?.unreachable() ?? [] { Program.note(line) }
+            for server in status.servers {
+                for symptom in server.symptoms { Program.note("server \(server.id): \(symptom)") }
+            }
             for fault in status.portFaults {
                 Program.note("\(fault.text). For the cure: \(run: .doctor)" as Message)
             }

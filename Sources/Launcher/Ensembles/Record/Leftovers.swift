@@ -25,8 +25,10 @@ extension EnsembleFolder {
         let ids = try leftoverIDs()
         guard !ids.isEmpty, let spec = try load() else { return [] }
         let members = (spec.servers + (try loadWanted()?.servers ?? [])).map(\.id)
-        let found = try readFormerServers().filter { ids.contains($0.id) && !members.contains($0.id) }
-            .map { ServerFolder($0, of: spec, in: path) }
+        let found = try readFormerServers().filter {
+            ids.contains($0.id) && !members.contains($0.id)
+        }
+        .map { ServerFolder($0, of: spec, in: path) }
         found.connect()
         return found
     }

@@ -213,6 +213,7 @@ extension ServerStatus {
                 }), "earlyWarnings": .integer(earlyWarnings.values.reduce(0, Int.sum)),
             "configVersion": JSONValue(configurationVersion), "pid": JSONValue(pid.map(Int.init)),
             "processorPercent": JSONValue(share), "residentBytes": JSONValue(usage?.residentBytes),
+            "symptoms": .list(symptoms.map { .string($0) }),
             "failure": JSONValue(failure?.kind.rawValue), "reason": JSONValue(failure?.description),
         ])
     }

@@ -24,6 +24,15 @@ extension ManagedEnsemble {
         return nil
     }
 
+    /// Returns those of the servers that report a fault of their disk, process or links.
+    package func sick(among ids: [Int]) -> [Int] {
+        let asked = ServerFolder.all(of: spec, in: folder.path).filter {
+            ids.contains($0.server.id)
+        }
+        return zip(asked, ProbeAddress.diagnoses(asked.map(\.clientPlace)))
+            .filter { $1?.isEmpty == false }.map(\.0.server.id)
+    }
+
     /// Returns those of the servers that serve clients; an observer may follow a follower.
     package func serving(among ids: [Int]) -> [Int] {
         let asked = ServerFolder.all(of: spec, in: folder.path).filter {

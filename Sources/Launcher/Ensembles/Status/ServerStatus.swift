@@ -50,6 +50,10 @@ package struct ServerStatus: Sendable {
     package var hasApplications = false
     /// The sentences of these warnings, as far as the server tells them.
     package var warnings: [ServerWarning] = []
+    /// Whether the server watches its own disk, process and links.
+    package private(set) var tellsHealth = false
+    /// What it has found there, and why it does not serve.
+    package var symptoms: [String] { warnings.filter { $0.kind == .health }.map(\.text) }
     /// The digest of the server's tree at its last zxid.
     private(set) var digests = TreeDigests()
     /// Learners only: the digest of the leader's tree at that zxid.
@@ -130,6 +134,13 @@ package struct ServerStatus: Sendable {
                 all[index].epoch = epoch
             }
         }
+        let rest = all.indices.filter {
+            all[$0].hasAnswered && !all[$0].tellsHealth && answers[$0].summary.product != .apache
+        }
+        for (index, found) in zip(rest, ProbeAddress.diagnoses(rest.map { all[$0].address })) {
+            all[index].tellsHealth = found != nil
+            all[index].warnings += found ?? []
+        }
         return all
     }
 
@@ -174,6 +185,7 @@ package struct ServerStatus: Sendable {
             if count > 0 { earlyWarnings[kind] = count }
         }
         warnings = answer.figures.warnings
+        tellsHealth = answer.figures.hasHealth
         hasApplications = answer.figures["zk_applications"] != nil
         isRootOpen = answer.figures.count("zk_root_open") == 1
         digests = TreeDigests(answer.figures["zk_tree_digest"])

@@ -8,6 +8,9 @@ import SystemCalls
 ///
 /// Nothing is changed. Only a file of a few kilobytes is written to measure the disk, and deleted.
 package enum MachineProbe {
+    /// The longest wait for a sync, in milliseconds. A slower disk is reported with this time.
+    package static let syncTimeout = 1500.0
+
     /// Inspects a directory; if it is still to be made, the nearest existing directory above it.
     ///
     /// With `measuresSpeed` false, nothing is written.
@@ -37,10 +40,11 @@ package enum MachineProbe {
         return facts
     }
 
-    /// Returns the median time of five syncs of a page, in milliseconds.
+    /// Returns the median time of up to five syncs of a page, in milliseconds.
     private static func timeOfSync(in directory: String) throws(StorageError) -> Double? {
         let fileSystem = POSIXFileSystem()
         let path = directory + "/.aviary-doctor"
+        if OwnMachine.diskHangs(at: path, milliseconds: Int(syncTimeout)) { return syncTimeout }
         let file = try fileSystem.open(path, .replace)
         defer { try? fileSystem.remove(path) }
         let page = [UInt8](repeating: 0, count: 4096)
@@ -51,8 +55,9 @@ package enum MachineProbe {
                 (try? file.sync()) != nil
             else { return nil }
             times.append((MonotonicClock.seconds() - begun) * 1000)
+            if times.reduce(0, +) > syncTimeout { break }
         }
-        return times.sorted()[2]
+        return times.sorted()[times.count / 2]
     }
 
     /// Whether a host is this machine: a socket can be bound to one of its addresses.

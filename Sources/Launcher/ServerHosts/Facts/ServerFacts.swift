@@ -120,6 +120,8 @@ package struct ServerFacts: Equatable, Sendable {
     /// Whether it has answered at all, if only that it does not serve.
     package var hasAnswered = false
     package var hasApplications = false
+    /// Whether it watches its own disk, process and links.
+    package var tellsHealth = true
     /// The warnings with their znode or file.
     package var warnings: [ServerWarning] = []
     /// The version of the configuration that the server uses, in hexadecimal.

@@ -122,10 +122,13 @@ extension ConsoleFinding {
             guard !ids.isEmpty else { return nil }
             let names = ids.map(String.init).joined(separator: ", ")
             var finding = ConsoleFinding(
-                code: kind == .tree ? "tree-differs" : "trouble-ahead", isError: kind == .tree,
+                code: kind == .tree
+                    ? "tree-differs" : kind == .health ? "server-sick" : "trouble-ahead",
+                isError: kind == .tree,
                 server: ids.count == 1 ? ids[0] : nil,
                 text:
-                    "\(ids.count == 1 ? "server" : "servers") \(names): \(kind.text). The log says more"
+                    "\(ids.count == 1 ? "server" : "servers") \(names): \(kind.text). "
+                    + (kind == .health ? "The doctor says more" : "The log says more")
             )
             finding.kind = kind.rawValue
             return finding
