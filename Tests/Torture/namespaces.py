@@ -85,6 +85,13 @@ class Namespaces:
         self.inside(number, "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", f"{kilobits}kbit", "burst", "10kb",
                     "latency", "400ms")
 
+    def narrow(self, number):
+        """Drops the large packets between a server and the others, as a wrong MTU does. Returns whether this network can."""
+        for other in set(self.numbers) - {number}:
+            for sender, receiver in ((number, other), (other, number)):
+                self.inside(receiver, "iptables", "-A", "INPUT", "-s", self.host(sender), "-m", "length", "--length", "600:65535", "-j", "DROP")
+        return True
+
     def mend(self):
         for number in self.numbers:
             self.inside(number, "iptables", "-F")

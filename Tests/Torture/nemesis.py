@@ -53,7 +53,7 @@ class Nemesis:
     KINDS = {"kill one": 10, "kill the leader": 12, "kill a majority": 5, "kill all": 5, "stop and start": 4, "pause one": 6,
              "pause the leader": 8, "isolate one": 6, "isolate the leader": 8, "halves": 5, "one direction": 8, "deaf leader": 5,
              "mute leader": 5, "a bridge": 5, "slow links": 6, "clients cut off": 3, "full disk": 8, "flipped bits": 10,
-             "kill during recovery": 5, "blinking links": 4, "brief pause": 5, "move the leader": 14}
+             "kill during recovery": 5, "blinking links": 4, "brief pause": 5, "move the leader": 14, "a star": 4, "large packets vanish": 4}
     # These faults end by themselves, and no other fault may happen at the same time.
     ALONE = ("flipped bits", "full disk", "brief pause")
 
@@ -260,6 +260,15 @@ class Nemesis:
         half = len(rest) // 2
         parts = self.part(sorted(rest[:half]), sorted(rest[half:]))
         return parts and f"over {bridge}: {parts}"
+
+    def a_star(self):
+        hub = self.one()
+        rest = self.others(hub)
+        return f"around {hub}" if self.cut([(one, other) for one in rest for other in rest if one != other]) else None
+
+    def large_packets_vanish(self):
+        leader = self.world.leader()
+        return f"at server {leader}" if leader and self.world.narrow(leader) else None
 
     def slow_links(self):
         loss, rate = self.random.choice((0.02, 0.1, 0.25)), self.random.choice((200, 1000, 5000))

@@ -104,6 +104,10 @@ class Proxies:
         """Limits the rate at which a server sends. `loss` is the share of the data to the server that is late, as after a lost packet."""
         self.rates[number], self.losses[number] = kilobits * 125, loss
 
+    def narrow(self, number):
+        """Returns False, because a proxy sees no packets."""
+        return False
+
     def mend(self):
         def opened():
             self.rates.clear()

@@ -62,6 +62,10 @@ class World:
         """Stops everything that `sender` sends to `receiver`. The number 254 stands for the clients."""
         self.network.cut(sender, receiver)
 
+    def narrow(self, number):
+        """Drops the large packets between a server and the others. Returns whether this network can."""
+        return self.network.narrow(number)
+
     def slow(self, number, loss, kilobits):
         """Limits the rate at which a server sends. `loss` is the share of the packets to the server that is lost."""
         self.network.slow(number, loss, kilobits)

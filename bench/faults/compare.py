@@ -84,7 +84,7 @@ def main(words: list[str]) -> int:
     with concurrent.futures.ProcessPoolExecutor(options.jobs, multiprocessing.get_context("spawn"), max_tasks_per_child=1) as pool:
         trials = [Trial(row, system, options.seconds, options.config, options.keep and options.keep.resolve() / f"{row}-{system}-{number}")
                   for row in rows for number in range(options.rounds) for system in options.systems
-                  if system != "etcd" or ROWS[row].fits_etcd]
+                  if ROWS[row].fits(system)]
         running = [(trial, pool.submit(trial.run)) for trial in trials]
         try:
             for row in rows:

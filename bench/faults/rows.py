@@ -26,6 +26,11 @@ class Row:
     needs: Needs = Needs()
     # Whether the fault means something for etcd, which has no znodes, and whose syncs no library can slow.
     fits_etcd: bool = True
+    # Apache ZooKeeper cannot move its leader.
+    fits_apache: bool = True
+
+    def fits(self, system: str) -> bool:
+        return {"etcd": self.fits_etcd, "apache": self.fits_apache}.get(system, True)
 
 
 def cloud(world: World) -> None:
@@ -178,6 +183,20 @@ async def burst_in_small_pods(world: World) -> None:
             world.facts["burst"] = f"{count} in {now() - began:.1f} s"
 
 
+def move(before: Fault) -> Row:
+    """The leader is asked to hand over, beside a client that sends 200 writes a second without waiting."""
+    async def fault(world: World) -> None:
+        before(world)
+        writer, operator = [await world.client(server) for server in world.followers]
+        for count in range(1400):
+            writer.send(zkwire.SET_DATA, zkwire.Out().string("/").buffer(b"x").int(-1).bytes())
+            if count == 600:
+                operator.send(zkwire.RECONFIG, zkwire.Out().int(-1).int(-1).string(f"leader={world.followers[0]}").long(-1).bytes())
+            await sleep(0.005)
+        world.facts["the successor is"] = await world.role(world.followers[0])
+    return Row(fault, Needs(config=("reconfigEnabled=true", "skipACL=yes")), fits_etcd=False, fits_apache=False)
+
+
 def each(name: str, values: tuple[float, ...], row: Callable[[float], Row]) -> dict[str, Row]:
     return {name.format(value): row(value) for value in values}
 
@@ -207,6 +226,9 @@ ROWS = {
     "cloud-leader-lost": Row(then_leader_lost(cloud)),
     "regions": Row(regions),
     "regions-leader-lost": Row(then_leader_lost(regions)),
+    "move-at-30ms": move(lambda w: w.network.way(w.ids, w.ids, delay=15)),
+    "move-off-slow-disk": move(lambda w: w.syncs([w.sick], 2000)),
+    "slow-disks": of_disk(lambda w: w.syncs(w.ids, 200, 200)),
     "slow-disks-leader-killed": of_disk(then_leader_lost(lambda w: w.syncs(w.ids, 200), is_killed=True)),
     "blip-then-leader-lost": Row(blip_then_leader_lost),
     **each("no-network-{}s", (1, 5), lambda time: Row(repeated(no_network, time, 15), LONG_SESSIONS)),

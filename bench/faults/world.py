@@ -36,6 +36,8 @@ class Needs:
     megabytes: int = 0
     # The session timeout, in seconds.
     session: float = 10
+    # Lines for every zoo.cfg.
+    config: tuple[str, ...] = ()
 
 
 class World:
@@ -54,7 +56,7 @@ class World:
         # The roles when the fault begins.
         self.leader, self.followers, self.sick = 0, self.ids, 0
         for server in self.ids:
-            self.make_server(server, config)
+            self.make_server(server, [*needs.config, *config])
 
     def note(self, text: str) -> None:
         self.notes.append((now(), text))

@@ -102,6 +102,9 @@ class Stage:
     def hand_over(self, leader, successor):
         return self.servers[leader].alive and self.servers[successor].alive
 
+    def narrow(self, number):
+        return self.servers[number].alive
+
     def nothing(self, *_):
         pass
     cut = slow = mend_network = make_room = nothing
