@@ -99,7 +99,10 @@ def test_server_with_an_invalid_certificate_cannot_join_and_the_log_says_why(mak
             eventually(lambda line=line, server=server: line in server.log, 20, line)
     for _ in range(3):
         socket.create_connection(("127.0.0.1", election_port(ensemble[2]))).close()
-    eventually(lambda: "TLS with the caller at 127.0.0.1 failed: EOF during handshake\n" in ensemble[2].log, 20, "the log line")
+        with socket.create_connection(("127.0.0.1", election_port(ensemble[2]))) as plain:
+            plain.sendall(b"GET / HTTP/1.0\r\n\r\n")
+    eventually(lambda: "TLS with the caller at 127.0.0.1 failed: http request\n" in ensemble[2].log, 20, "the log line")
+    assert "the caller at 127.0.0.1 failed: EOF" not in ensemble[2].log, "a check of the port is no failed handshake"
     for server in ensemble:
         lines = [each.split("TLS with", 1)[1] for each in server.log.splitlines() if "TLS with" in each and "failed" in each]
         assert len(lines) == len(set(lines)) <= 8, lines

@@ -258,6 +258,8 @@ final class PeerTransport {
         _ error: any Error, _ refusal: CertificateRefusal, _ origin: LinkOrigin
     ) {
         guard let reason = refusal.reason ?? HandshakeError.reason(of: error) else { return }
+        // `status` and the doctor only try the port. A server that gives up says why in its own log.
+        if case .accepted = origin, reason == "EOF during handshake" { return }
         let now = Clock.now().monotonicMilliseconds
         let line =
             switch origin {
