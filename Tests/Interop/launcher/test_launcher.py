@@ -223,6 +223,7 @@ def test_results_are_json_with_the_documented_fields(aviary):
     assert up["ready"] and up["missing"] is None and up["milliseconds"] > 0
     assert up["connect"] == ",".join(server["client"] for server in up["servers"])
     assert set(up["servers"][0]) == {
+        "symptoms",
         "id", "role", "state", "failure", "reason", "mode", "client", "zxid", "lag", "epoch", "sessions", "latency", "requests", "requestsPerSecond",
         "outstanding", "slowRequests", "slowRequestMilliseconds", "earlyWarnings", "configVersion", "pid", "processorPercent", "residentBytes"}
     assert set(up["servers"][0]["slowRequestMilliseconds"]) == {"waiting", "leader", "disk", "quorum", "sending"}

@@ -373,7 +373,12 @@ def test_a_leader_without_followers_acknowledges_no_write(machines, launcher, ka
     launcher("wait", "--timeout", "60")
     alone = kazoo(f"{machines.address(leader)}:2181")
     alone.sync("/")
-    assert alone.exists("/before") and alone.exists("/during") and not majority.exists("/never")
+    assert alone.exists("/before") and alone.exists("/during")
+    # If the old leader has kept the connection, it has sent the write again, to its successor.
+    assert lost.wait(30)
+    majority.sync("/")
+    late = majority.exists("/never")
+    assert late.czxid >> 32 > majority.exists("/before").czxid >> 32 if late else not lost.successful()
 
 
 SYSTEMCTL = '''#!/usr/bin/env python3

@@ -11,7 +11,7 @@ import pytest
 from harness import places
 from harness.busy import BusyClients
 from harness.launcher import aviary  # noqa: F401  (a fixture)
-from harness.waiting import eventually
+from harness.waiting import Late, eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(180)]
 DEFAULTS = {"aviary.leaderTimeoutMs": None}
@@ -50,9 +50,11 @@ def test_a_winner_whose_quorum_port_is_taken_lets_another_server_lead(make_ensem
         eventually(lambda: "Mode: leader" in ensemble[2].word("srvr"), 60, "another leader")
 
 
+@pytest.mark.budget(400)
 def test_a_slow_disk_is_named_and_the_leader_leaves_it(aviary, slow_disk):  # noqa: F811
     environment, set_time = slow_disk
-    aviary.do("up", "--detach")
+    (aviary.folder / "local.yaml").write_text("servers: [{id: 1, priority: 1}, {id: 2}, {id: 3}]\n")
+    aviary.do("up", aviary.folder / "local.yaml", "--detach")
     aviary.do("stop", 1)
     subprocess.run([places.aviary_binary(), "start", "1"], env=aviary.environment | environment, check=True)
     aviary.ready()
@@ -65,6 +67,13 @@ def test_a_slow_disk_is_named_and_the_leader_leaves_it(aviary, slow_disk):  # no
         assert any(each["code"] == "server-sick" and each["server"] == 1 and "its disk" in each["text"] for each in found), found
         aviary.do("leader", "move", 2)
         assert aviary.leader() == 2 and busy.take_dropped() == []
+        # The supervisor would give the leadership back after 30 s.
+        set_time(150)
+        eventually(lambda: aviary.mode(1) == "follower", 90, "the slow server")
+        with pytest.raises(Late):
+            eventually(lambda: aviary.mode(1) == "leader", 45, "a return of the leadership", every=2)
+        set_time(0)
+        eventually(lambda: aviary.mode(1) == "leader", 120, "the healed leader", every=2)
     assert "takes over without a reconfig" in (aviary.folder / "home/local/1/server.log").read_text()
 
 

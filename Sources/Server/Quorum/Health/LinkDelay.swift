@@ -88,7 +88,8 @@ extension Leader {
             context.health.links[learner.server]? = link
             if !link.isSlow { fast.insert(learner.server) }
             if link.isSlow || wasSlow {
-                let isUnheard = context.now - learner.lastHeard >= 3 * context.silenceLimit()
+                let isUnheard =
+                    context.now - learner.lastHeard >= 3 * context.settings.leaderTimeout
                 verdicts.append((learner.link, link.isSlow ? link.delay : 0, isUnheard))
             }
         }
