@@ -60,7 +60,7 @@ def parted(make_ensemble):
             ensemble = make_ensemble([])
             for number, kind in enumerate(kinds, 1):
                 members = [line + ":observer" * (each in observers) for each, line in enumerate(network.members(number), 1)]
-                own = {**config, "clientPortAddress": network.host(number), **({"aviary.leaderTimeoutMs": 400} if kind == "aviary" else {})}
+                own = {**({"aviary.leaderTimeoutMs": 400} if kind == "aviary" else {}), **config, "clientPortAddress": network.host(number)}
                 ensemble.servers.append(Server(kind, ensemble.folder / str(number), network.client, own, host=network.host(number),
                                                identity=number, members=members))
             ensemble.voters = [each for each in ensemble if each.identity not in observers]
@@ -127,7 +127,9 @@ def test_a_healthy_ensemble_closes_no_connection_of_a_holder(make_ensemble, latc
 
 
 def test_a_follower_that_is_cut_off_leaves_only_the_holder(parted):
-    ensemble, cut = parted(["aviary"] * 3, {"tickTime": 200, "initLimit": 300, "syncLimit": 300, "maxSessionTimeout": 60000})
+    """With heartbeats it would release all its clients before the lease ends."""
+    config = {"tickTime": 200, "initLimit": 300, "syncLimit": 300, "maxSessionTimeout": 60000, "aviary.leaderTimeoutMs": 0}
+    ensemble, cut = parted(["aviary"] * 3, config)
     follower, rival = ensemble.followers()[0], ensemble.leader().session()
     reader, holder = follower.session(), follower.session(timeout_ms=3000)
     assert trees.create(holder, "/lock", flags=1) == "/lock"
