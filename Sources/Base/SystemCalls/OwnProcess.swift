@@ -200,7 +200,9 @@ package enum OwnMachine {
         #endif
     }
 
-    /// Returns whether it takes too long to create, sync and remove a file. The caller never waits longer.
+    /// Returns whether it takes too long to create, sync and remove a file.
+    ///
+    /// The caller never waits longer.
     package static func diskHangs(at path: String, milliseconds: Int) -> Bool {
         unsafe aviary_disk_hangs(path, Int32(milliseconds)) == 1
     }

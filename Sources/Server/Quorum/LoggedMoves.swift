@@ -8,7 +8,9 @@ struct LoggedMoves: Equatable {
     /// Every established epoch after this one has logged moves, up to `through`.
     let after: Epoch
     let through: Epoch
-    /// Whether connections outlive a link to this leader. An observer does not learn which of its writes
+    /// Whether connections outlive a link to this leader.
+    ///
+    /// An observer does not learn which of its writes
     /// the leader has, and an earlier release ties sessions to the link.
     var canRejoin = true
 
@@ -28,7 +30,9 @@ extension LoggedMoves {
         self.init(after: chain?.after ?? current, through: epoch)
     }
 
-    /// Reads UPTODATE; nil if the leader logs no moves. An earlier release speaks only of its own epoch.
+    /// Reads UPTODATE; nil if the leader logs no moves.
+    ///
+    /// An earlier release speaks only of its own epoch.
     init?(_ packet: QuorumPacket, _ epoch: Epoch, isObserver: Bool) {
         guard packet.data?.suffix(4) == QuorumPacket.loggedMovesMark[...] else { return nil }
         let after = packet.zxid == .none ? Epoch(epoch.rawValue - 1) : packet.zxid.epoch

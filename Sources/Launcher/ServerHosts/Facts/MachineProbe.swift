@@ -8,7 +8,9 @@ import SystemCalls
 ///
 /// Nothing is changed. Only a file of a few kilobytes is written to measure the disk, and deleted.
 package enum MachineProbe {
-    /// The longest wait for a sync, in milliseconds. A slower disk is reported with this time.
+    /// The longest wait for a sync, in milliseconds.
+    ///
+    /// A slower disk is reported with this time.
     package static let syncTimeout = 1500.0
 
     /// Inspects a directory; if it is still to be made, the nearest existing directory above it.

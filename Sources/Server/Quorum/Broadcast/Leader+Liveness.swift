@@ -42,7 +42,9 @@ extension Leader {
         ping(&context) { $0.isForwarding }
     }
 
-    /// Handles a link that a learner has closed. With heartbeats, the others may be electing already.
+    /// Handles a link that a learner has closed.
+    ///
+    /// With heartbeats, the others may be electing already.
     mutating func learnerLeft(_ link: LinkID, _ context: inout PeerContext) {
         let hadQuorum = signs.haveBegun && isQuorum(fromPhase: .synchronized, context)
         closed(link, &context)
@@ -50,7 +52,9 @@ extension Leader {
         end("the followers are no longer a quorum")
     }
 
-    /// Closes the silent link of a voter that looks for a leader. Its own close can be stuck behind
+    /// Closes the silent link of a voter that looks for a leader.
+    ///
+    /// Its own close can be stuck behind
     /// packets that do not arrive.
     mutating func dropIfSilent(_ server: ServerID, _ context: inout PeerContext) {
         guard signs.haveBegun,

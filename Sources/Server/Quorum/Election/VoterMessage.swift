@@ -79,7 +79,9 @@ extension QuorumPeer {
     /// Returns whether these servers are a quorum.
     package func isQuorum(_ servers: Set<ServerID>) -> Bool { context.isQuorum(servers) }
 
-    /// Leaves the present role. This server serves again after a leader has sent it a snapshot.
+    /// Leaves the present role.
+    ///
+    /// This server serves again after a leader has sent it a snapshot.
     package mutating func giveUpTree(now: Int64) {
         context.now = now
         context.health.hasWrongTree = true

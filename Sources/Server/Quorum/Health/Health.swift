@@ -11,7 +11,9 @@ struct Health {
     var outages = Incidents()
     /// Whether the leader has found that the links of this server are slow.
     var hasSlowLinks = false
-    /// Whether a majority has another tree. This server then neither leads nor serves.
+    /// Whether a majority has another tree.
+    ///
+    /// This server then neither leads nor serves.
     var hasWrongTree = false
 
     /// Forgets the verdicts of the last leader; the usual round trips stay.
@@ -27,7 +29,9 @@ struct SyncTimes {
     private(set) var openSince: Int64?
     private var last: Int64 = 0
     private var lastEnd: Int64 = 0
-    /// The shorter one of the last two syncs. One long sync may have been a pause of the process.
+    /// The shorter one of the last two syncs.
+    ///
+    /// One long sync may have been a pause of the process.
     private var steady: Int64 = 0
 
     mutating func update(isDurable: Bool, now: Int64) {

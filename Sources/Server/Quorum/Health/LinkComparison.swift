@@ -21,7 +21,9 @@ struct LinkComparison {
 
     var isLeaderSlow: Bool { winCount >= LinkComparison.winCountMin }
 
-    /// Ends a probe, and begins the next. A late timer shows that this server is slow itself.
+    /// Ends a probe, and begins the next.
+    ///
+    /// A late timer shows that this server is slow itself.
     mutating func probe(hasMajority: Bool, now: Int64) {
         winCount = hasMajority && now - nextProbe <= limit ? winCount + 1 : 0
         (sentAt, nextProbe, quick) = (now, now + LinkComparison.interval, [])

@@ -3,7 +3,9 @@ import AviaryRecords
 
 /// What has happened since a server last served; times are monotonic milliseconds.
 struct Outage {
-    /// How long a failed leader lets the others elect without it. Each further failure doubles it.
+    /// How long a failed leader lets the others elect without it.
+    ///
+    /// Each further failure doubles it.
     fileprivate static let headStart: Int64 = 500
 
     /// When the last role has ended.
@@ -15,7 +17,9 @@ struct Outage {
     /// Whether an administrator has replaced the database, which only this server has.
     var mustLead = false
     fileprivate(set) var failureCount = 0
-    /// Whether the leader did not hear this server. On a new link, the same write could get stuck again.
+    /// Whether the leader did not hear this server.
+    ///
+    /// On a new link, the same write could get stuck again.
     fileprivate var wasUnheard = false
     fileprivate var hasHeardVoter = false
     /// Since when the other voters are known to have a leader.

@@ -2,7 +2,9 @@ import AviaryJute
 import AviaryRecords
 
 extension Replica {
-    /// "?aviary?" after `srvr` asks for the diagnosis. Other servers ignore these bytes.
+    /// "?aviary?" after `srvr` asks for the diagnosis.
+    ///
+    /// Other servers ignore these bytes.
     private static let diagnosisMark: Int64 = 0x3F61_7669_6172_793F
 
     /// Returns the whole answer to a word; nil is no answer.

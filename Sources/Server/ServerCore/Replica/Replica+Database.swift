@@ -158,7 +158,9 @@ extension Replica {
         failed(error)
     }
 
-    /// Cuts the log. If the tree has none of the removed transactions, it stays, and so do the connections.
+    /// Cuts the log.
+    ///
+    /// If the tree has none of the removed transactions, it stays, and so do the connections.
     func truncateLog(to zxid: Zxid) throws(StorageError) {
         let time = now.monotonicMilliseconds
         try disk.flush()

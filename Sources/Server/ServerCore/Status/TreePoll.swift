@@ -15,7 +15,9 @@ struct TreePoll {
     var nextQuestion = Int64.min
     /// While the server waits for a copy: the folder for its present files.
     var folder: String?
-    /// Whether the tree was given up before. A fault that returns would fill the disk with such folders.
+    /// Whether the tree was given up before.
+    ///
+    /// A fault that returns would fill the disk with such folders.
     var hasGivenUp = false
     private var questions: [(own: DigestLogEntry, answers: [ServerID: UInt64])] = []
 

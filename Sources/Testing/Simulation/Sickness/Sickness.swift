@@ -29,7 +29,9 @@ final class Sickness {
     private unowned let ensemble: EnsembleSimulation
     private var random: SeededGenerator
     let writers: [SteadyWriter]
-    /// The time for a failover. It grows after a pause of a leader, which the followers remember.
+    /// The time for a failover.
+    ///
+    /// It grows after a pause of a leader, which the followers remember.
     private var failover = Sickness.second
 
     init(_ ensemble: EnsembleSimulation, random: SeededGenerator) {

@@ -5,7 +5,9 @@ import AviaryRecords
 ///
 /// It measures what an application would notice. Times are in microseconds.
 final class SteadyWriter {
-    /// The number of the first writer's host. Runs with such writers have no lock holders.
+    /// The number of the first writer's host.
+    ///
+    /// Runs with such writers have no lock holders.
     static let firstHost = LockHolders.firstHost
     static let interval: Int64 = 100_000
 
