@@ -28,7 +28,8 @@ if [ "$(uname)" = Linux ]; then
     # No header of BoringSSL may be among them: its symbols would lose their prefix.
     clang=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)".*|\1/../../bin/clang|p')
     precompile() { "${CC:-$clang}" -std=c++17 -fblocks -fPIC "$@" 2>/dev/null; }
-    if precompile -include-pch "$folder/library.pch" -fsyntax-only -x c++ /dev/null || {
+    # An upgrade of the system can change those headers.
+    if precompile -Xclang -fmodules-validate-system-headers -include-pch "$folder/library.pch" -fsyntax-only -x c++ /dev/null || {
         printf '#include <%s>\n' algorithm array atomic functional iterator memory optional string_view utility >"$folder/library.h" &&
             precompile -fpch-instantiate-templates -x c++-header "$folder/library.h" -o "$folder/library.pch"
     }; then
