@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from peers import Etcd, built
 
 from .rows import ROWS
-from .trial import Result, Trial
+from .trial import RESULT, Result, Trial
 
 SYSTEMS = ("aviary", "apache", "etcd")
 WAIT_ALLOWED_MS, NOISE_MAX_MS = 1000, 200
@@ -62,7 +62,8 @@ def options_of(words: list[str]) -> tuple[argparse.Namespace, list[str]]:
     parser.add_argument("--jobs", type=int, default=4, help="how many trials run at once")
     parser.add_argument("--seconds", type=float, default=30, help="how long a fault lasts")
     parser.add_argument("--config", action="append", default=[], metavar="KEY=VALUE", help="a line for every zoo.cfg")
-    parser.add_argument("--keep", type=pathlib.Path, metavar="FOLDER", help="saves logs, figures, and what status and doctor have said")
+    parser.add_argument("--keep", type=pathlib.Path, metavar="FOLDER",
+                        help="saves logs, figures, and what status and doctor have said; the runs in it count, and are not repeated")
     options = parser.parse_args(words)
     unknown = [each for each in options.rows if not fnmatch.filter(ROWS, each)] + [each for each in options.systems if each not in SYSTEMS]
     if unknown:
@@ -85,21 +86,21 @@ def main(words: list[str]) -> int:
         trials = [Trial(row, system, options.seconds, options.config, options.keep and options.keep.resolve() / f"{row}-{system}-{number}")
                   for row in rows for number in range(options.rounds) for system in options.systems
                   if ROWS[row].fits(system)]
-        running = [(trial, pool.submit(trial.run)) for trial in trials]
+        running = [(trial, pool.submit(trial.run)) for trial in trials if not (trial.keep and (trial.keep / RESULT).exists())]
         try:
             for row in rows:
-                is_lost |= report(row, options.systems, [(trial, future.result()) for trial, future in running if trial.row == row])
+                runs = [(trial.system, future.result()) for trial, future in running if trial.row == row]
+                if options.keep:
+                    runs = [(system, Result.load(path)) for system in options.systems for path in options.keep.glob(f"{row}-{system}-*/{RESULT}")]
+                is_lost |= report(row, options.systems, runs)
         finally:
             pool.shutdown(cancel_futures=True)
     return int(is_lost)
 
 
-def report(row: str, systems: list[str], runs: list[tuple[Trial, Result]]) -> bool:
+def report(row: str, systems: list[str], runs: list[tuple[str, Result]]) -> bool:
     """Prints the line of a row, and returns whether Aviary has lost it."""
-    for trial, result in runs:
-        if trial.keep:
-            (trial.keep / "result.txt").write_text(f"{result}\n")
-    worst = {system: Worst.of([result for trial, result in runs if trial.system == system]) for system in {trial.system for trial, _ in runs}}
+    worst = {system: Worst.of([result for each, result in runs if each == system]) for system in dict(runs)}
     losses = worst["aviary"].losses(worst["apache"]) if {"aviary", "apache"} <= worst.keys() else []
     noise = max((result.noise_ms for _, result in runs), default=0)
     remarks = losses + ([f"(the rig itself stalled for {noise} ms: repeat this row)"] if noise > NOISE_MAX_MS else [])

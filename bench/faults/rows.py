@@ -11,7 +11,7 @@ from time import monotonic as now
 
 from peers import zkwire
 
-from .clients import LOST, creation
+from .clients import EPHEMERAL, LOST, creation
 from .network import CLIENTS
 from .world import Needs, World
 
@@ -183,6 +183,21 @@ async def burst_in_small_pods(world: World) -> None:
             world.facts["burst"] = f"{count} in {now() - began:.1f} s"
 
 
+async def large_sessions_close(world: World) -> None:
+    """One more client creates 100,000 ephemeral znodes and closes its session, once a minute."""
+    for count in itertools.count(1):
+        client, began = await world.client(world.followers[0]), now()
+        for first in range(0, 100_000, 500):
+            for number in range(first, first + 500):
+                client.send(zkwire.CREATE, creation(f"/{number}", flags=EPHEMERAL))
+            for _ in range(500):
+                await client.frame()
+        client.heard = now()
+        await client.call(zkwire.CLOSE_SESSION)
+        world.facts["sessions closed"] = count
+        await sleep(began + 60 - now())
+
+
 def move(before: Fault) -> Row:
     """The leader is asked to hand over, beside a client that sends 200 writes a second without waiting."""
     async def fault(world: World) -> None:
@@ -237,6 +252,7 @@ ROWS = {
     **each("leader-pauses-once-{}s", (0.7, 4), lambda time: Row(repeated(pause_leader, time), LONG_SESSIONS)),
     **each("pods-{}m", (100, 250), lambda share: Row(lambda w: w.limit_processors(int(share)))),
     "pods-100m-burst": Row(burst_in_small_pods, fits_etcd=False),
+    "large-sessions-close": Row(large_sessions_close, fits_etcd=False),
     "follower-joins-pods-150m": join(lambda w: w.limit_processors(150)),
     **each("follower-joins-{}mbit", (50, 20), lambda rate: join(lambda w: w.network.link(w.sick, w.ids, delay=30, jitter=2, mbit=rate))),
     "follower-cut-from-leader": Row(lambda w: w.network.link(w.sick, [w.leader], loss=100)),

@@ -3,12 +3,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
 import pathlib
 import shutil
 import subprocess
 import time
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from time import monotonic as now
 
 from peers import places
@@ -19,6 +20,10 @@ from .network import address
 from .rows import ROWS
 from .world import World
 
+RESULT = "result.json"
+# When the doctor is asked, in seconds after the fault has begun. The first answer is due within ten.
+DIAGNOSES = (7, 20)
+
 
 @dataclass
 class Result:
@@ -28,6 +33,10 @@ class Result:
     # The longest delay of the rig itself.
     noise_ms: int
     facts: dict[str, object] = field(default_factory=dict)
+
+    @staticmethod
+    def load(path: pathlib.Path) -> Result:
+        return Result(**json.loads(path.read_text()))
 
 
 @dataclass(frozen=True)
@@ -55,6 +64,7 @@ class Trial:
                 (self.keep / "notes.txt").write_text("".join(f"{moment - zero:6.2f} {text}\n" for moment, text in world.notes if moment >= zero))
                 for path in [*map(world.log_path, world.ids), *world.folder.glob("*.txt")]:
                     shutil.copy(path, self.keep)
+                (self.keep / RESULT).write_text(json.dumps(asdict(result)))
         return result
 
     async def begin(self, world: World) -> list[asyncio.Task[None]]:
@@ -85,7 +95,7 @@ class Trial:
         world.note(f"the fault begins at {time.strftime('%T')}.{int(time.time() % 1 * 1000):03}; leader {world.leader}, sick {world.sick}")
         fault = asyncio.ensure_future(ROWS[self.row].fault(world) or asyncio.sleep(0))
         if self.keep and self.system == "aviary":
-            tasks += [asyncio.create_task(diagnose(world, after)) for after in (5, 20)]
+            tasks += [asyncio.create_task(diagnose(world, after)) for after in DIAGNOSES]
         while (before := now()) < end:
             await asyncio.sleep(0.05)
             noise = max(noise, now() - before - 0.05)
@@ -94,7 +104,8 @@ class Trial:
         groups = {"others": [client for client in world.clients if client.home != world.sick],
                   "sick": [client for client in world.clients if client.home == world.sick]}
         figures = {name: waits(group) for name, group in groups.items()}
-        world.facts["sick is"] = await world.role(world.sick)
+        world.facts |= {"sick": world.sick, "sick is": await world.role(world.sick)}
+        world.facts["last writes at others, ms"] = [round(client.times[-1] * 1000) for client in groups["others"] if client.times]
         world.healing.close()
         world.note("the fault ends")
         exits = {server: process.poll() for server, process in world.processes.items() if process.poll() is not None}
