@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable
 
 from figures import Figure, Figures
-from peers import BusyClients, Etcd, Launcher, Peers, closed, eventually, load
+from peers import BusyClients, Etcd, Launcher, Peers, closed, disconnects_of_a_roll, eventually, load
 
 
 def dropped(name: str) -> Figure:
@@ -122,6 +122,18 @@ def planned(peers: Peers, options: argparse.Namespace) -> Figures:
             aviary("down", "--purge")
 
 
+def rolls(peers: Peers, options: argparse.Namespace) -> Figures:
+    aviary = Launcher(peers.place("aviary"))
+    aviary.folder.mkdir()
+    try:
+        aviary.do("up", "--detach")
+        means = [statistics.mean(disconnects_of_a_roll(aviary, 60)) for _ in range(options.rounds)]
+    finally:
+        aviary("down", "--purge")
+    yield Figure("a roll: disconnects for each of 60 Curator clients", "", {"aviary": means})
+    yield Figure("the same in the worst roll", "", {"aviary": [max(means)]})
+
+
 def applications(peers: Peers, options: argparse.Namespace) -> Figures:
     """Two ensembles with TLS take turns: one without the key `applications`, and one in which the load has a quota."""
     shared = {"applications": {"load": {"path": "/zkload", "quota": {"znodes": 10**8}}, "other": {"path": "/other"}}}
@@ -145,4 +157,4 @@ def applications(peers: Peers, options: argparse.Namespace) -> Figures:
 
 
 ALL: dict[str, Callable[[Peers, argparse.Namespace], Figures]] = {
-    "changes-planned": planned, "changes-failures": failures, "applications": applications}
+    "changes-planned": planned, "changes-rolls": rolls, "changes-failures": failures, "applications": applications}

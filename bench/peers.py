@@ -31,13 +31,15 @@ from harness import closed, places, snapshot_files, trees, watchers  # noqa: E40
 from harness.busy import BusyClients  # noqa: E402
 from harness.certificates import Authority  # noqa: E402
 from harness.ensemble import Ensemble  # noqa: E402
+from harness.latches import disconnects_of_a_roll  # noqa: E402
 from harness.launcher import Launcher  # noqa: E402
 from harness.processor import processor_seconds  # noqa: E402
 from harness.server import Server, java_command  # noqa: E402
 from harness.waiting import eventually  # noqa: E402
 
 __all__ = ["JAVA_OPTIONS", "OURS", "BusyClients", "Ensemble", "Etcd", "Launcher", "Load", "LoadFailed", "Peers", "Server", "closed",
-           "built", "eventually", "java_command", "load", "places", "processor_seconds", "secure_address", "snapshot_files", "trees", "watchers", "zkwire"]
+           "built", "disconnects_of_a_roll", "eventually", "java_command", "load", "places", "processor_seconds", "secure_address",
+           "snapshot_files", "trees", "watchers", "zkwire"]
 OURS = ("aviary", "before")
 NETTY = "org.apache.zookeeper.server.NettyServerCnxnFactory"
 # What zkServer.sh and zkEnv.sh of 3.9.5 give to the JVM of a server.

@@ -43,8 +43,16 @@ extension ChangePlan {
         let parts = zip(ending, counts).map { "\($1) at server \($0.step.server?.number ?? 0)" }
         let total = counts.reduce(0, &+)
         guard total > 0 else { return "No application is connected to these servers." }
-        return "This closes \(total.counted("connection")): \(parts.joined(separator: ", "))."
-            + (ending.count > 1 ? " A client that moves to a later one reconnects again." : "")
+        let text = "This closes \(total.counted("connection")): \(parts.joined(separator: ", "))."
+        guard ending.count > 1 else { return text }
+        let restarted = Set(ending.filter { $0.step.name == "restart" }.map(\.step.server))
+        guard steersClients, restarted.count == ending.count else {
+            return text + " A client that moves to a later one reconnects again."
+        }
+        // Only the clients of the first server find none that has restarted.
+        let tenths = Int((Double(counts[0]) * 10 / Double(total)).rounded()) + 10
+        return text
+            + " The clients of the first may move twice: expect \(tenths / 10).\(tenths % 10) disconnects for each client."
     }
 
     /// Returns the plan as JSON; Documentation/CHANGE.md lists the fields.

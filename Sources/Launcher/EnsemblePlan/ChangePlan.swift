@@ -25,6 +25,9 @@ package struct ChangePlan: Equatable, Sendable {
     /// the goal.
     package var obstacle: Obstacle?
 
+    /// Whether the servers send moving clients to those that have restarted.
+    package var steersClients = false
+
     /// The reason why a plan cannot continue.
     package struct Obstacle: Equatable, Sendable {
         /// What prevents the next step.
@@ -50,6 +53,7 @@ package struct ChangePlan: Equatable, Sendable {
         guard let committed = view.committed, view.leader != nil else { return nil }
         var plan = ChangePlan(
             madeFor: committed.version, leader: view.leader, entries: [], obstacle: nil)
+        plan.steersClients = view.servers.allSatisfy { $0.steersClients || $0.mode == nil }
         var (view, rounds) = (view, goal.laterRounds[...])
         while plan.entries.count < stepCountMax {
             switch ChangePlanner.decide(view, goal) {

@@ -1,4 +1,4 @@
-import AviaryRecords
+package import AviaryRecords
 
 /// Adds up the connections of applications that a change drops.
 package struct DropCount: Sendable {
@@ -27,5 +27,14 @@ package struct DropCount: Sendable {
         guard let id = step.endedServer else { return }
         total? &+= view.server(id)?.connections ?? 0
         counters[id] = 0
+    }
+}
+
+extension EnsembleView {
+    /// Returns the servers that restart later, if clients can move to one that does not.
+    package func serversToAvoid(whileRestarting id: ServerID) -> [ServerID] {
+        let others = servers.filter { $0.id != id && isSynced($0.id) }
+        let later = others.filter { !$0.isCurrent && !$0.canReload }
+        return later.count < others.count ? later.filter(\.steersClients).map(\.id) : []
     }
 }

@@ -40,6 +40,8 @@ package struct ObservedServer: Equatable, Sendable {
     package var connections: Int?
     /// How many of them it has dropped at changes of leader, since its start.
     package var droppedConnections: Int?
+    /// Whether it refuses moving sessions when the launcher says that it restarts soon.
+    package var steersClients = false
     /// Whether a signal has paused the process; `aviary resume` lets it continue.
     package var isPaused = false
     /// Whether another tool has started the server.

@@ -23,11 +23,17 @@ package protocol AdminSession: AnyObject {
     /// Makes a normal write, which a quorum must acknowledge; returns whether it has.
     func confirm(version: Int64?) async -> Bool
 
+    /// Asks these servers to refuse moving sessions for a moment. A change goes on if that fails.
+    func steerClients(awayFrom servers: [ServerID]) async
     /// Forgets refused logins, because a server may have other settings now.
     func forgetRefusals()
 
     /// Closes the session; the next request opens another one.
     func close() async
+}
+
+extension AdminSession {
+    package func steerClients(awayFrom servers: [ServerID]) async {}
 }
 
 extension ErrorCode {

@@ -18,7 +18,7 @@ extension Reconciler {
         case .startJoiner(let id): try await start(id, joining: view.committed, view)
         case .stop(let id): try await ask(about: id) { try await runtime.stop(id, view) }
         case .retire(let id): try await ask(about: id) { try await runtime.retire(id, view) }
-        case .restart(let id): try await ask(about: id) { try await runtime.restart(id, view) }
+        case .restart(let id): try await restart(id, view)
         case .reload(let id): try await askFirst(about: id) { try await runtime.reload(id) }
         case .add, .change, .remove, .replaceAll: try await reconfigure(step, view)
         case .handOver(_, let successor): await handOver(to: successor, view)
@@ -37,6 +37,11 @@ extension Reconciler {
         }
         if isDone { startCounts[id, default: 0] += 1 }
         return isDone
+    }
+
+    private func restart(_ id: ServerID, _ view: EnsembleView) async throws -> Bool {
+        await session.steerClients(awayFrom: view.serversToAvoid(whileRestarting: id))
+        return try await ask(about: id) { try await runtime.restart(id, view) }
     }
 
     /// Performs an action whose failure changes nothing.

@@ -18,6 +18,7 @@ package final class EnsembleSession: AdminSession {
     private let access: EnsembleAccess
     package private(set) var confirmedVersion: Int64?
     private var refusalCount = 0
+    private var isSteering = false
 
     package var isLoginRefused: Bool { refusalCount >= EnsembleSession.refusalCountMax }
 
@@ -111,6 +112,14 @@ package final class EnsembleSession: AdminSession {
         }
         confirmedVersion = version
         return true
+    }
+
+    package func steerClients(awayFrom servers: [ServerID]) async {
+        guard !servers.isEmpty || isSteering, let client = try? await connected() else { return }
+        isSteering = !servers.isEmpty
+        try? await client.delete(RollNote.path)
+        guard isSteering else { return }
+        _ = try? await client.create(RollNote.path, data: RollNote.data(servers), mode: .ephemeral)
     }
 
     package func close() async { await session.close() }

@@ -8,6 +8,7 @@ from conformance import zkwire
 
 from harness import closed
 from harness.busy import BusyClients
+from harness.latches import disconnects_of_a_roll
 from harness.launcher import aviary  # noqa: F401
 from harness.waiting import eventually
 
@@ -74,9 +75,18 @@ def test_a_roll_costs_each_client_one_connection_and_says_so(launcher):
     with BusyClients(addresses, each=2) as busy:
         spec = launcher.folder / "orders.yaml"
         spec.write_text(spec.read_text().replace('"config": {', '"config": {"syncLimit": 6, '))
-        assert "This closes 6 connections: 2 at server" in launcher.do("plan", spec, code=2)
+        plan = " ".join(launcher.do("plan", spec, code=2).split())
+        assert "This closes 6 connections: 2 at server" in plan and "expect 1.3 disconnects for each client" in plan
         assert "Connections of applications dropped: 6." in launcher.do("apply", spec)
         assert sorted(busy.take_dropped()) == sorted(addresses * 2)
+
+
+def test_a_roll_sends_curator_to_servers_that_have_restarted(launcher):
+    start(launcher)
+    assert min(disconnects_of_a_roll(launcher, 60)) == 1
+    logs = [(launcher.folder / f"home/orders/{number}/server.log").read_text() for number in (1, 2, 3)]
+    assert sum("because this server restarts soon" in log for log in logs) == 1
+    assert "roll" not in launcher.do("cli", "ls", "/zookeeper")
 
 
 def test_the_connection_that_a_session_has_left_is_closed(launcher):

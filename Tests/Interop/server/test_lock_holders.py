@@ -1,6 +1,5 @@
 """A lock never has two holders: not when servers are cut off from the others but not from their clients, and not after a restore."""
 import contextlib
-import subprocess
 import sys
 import time
 
@@ -8,6 +7,7 @@ import pytest
 
 from conformance import zkwire as w
 from harness import places, trees
+from harness.latches import Latches
 from harness.server import Server
 from harness.waiting import eventually
 
@@ -20,33 +20,10 @@ pytestmark = [pytest.mark.ours, pytest.mark.budget(180)]
 TIMEOUTS = (4000, 6000, 8000, 10000)
 
 
-class Latches:
-    """Contenders with Curator's LeaderLatch, in one Java process."""
-
-    def __init__(self, file):
-        self.file = file
-        with open(file, "w") as output:
-            self.process = subprocess.Popen(
-                ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{places.CURATOR}:/usr/share/java/*", "CuratorLatches"],
-                text=True, stdin=subprocess.PIPE, stdout=output, stderr=subprocess.DEVNULL)
-
-    def join(self, name, server, path, timeout):
-        print(name, server.address, path, timeout, file=self.process.stdin, flush=True)
-
-    def events(self, name):
-        return [(line.split()[1], int(line.split()[2])) for line in self.file.read_text().split("\n")[:-1] if line.startswith(name + " ")]
-
-    def times(self, name, event):
-        """Waits for an event, and returns all its times in milliseconds."""
-        return eventually(lambda: [when for what, when in self.events(name) if what == event], 60, f"{name} {event}")
-
-
 @pytest.fixture
 def latches(tmp_path):
-    made = Latches(tmp_path / "latches.txt")
-    yield made
-    made.process.kill()
-    made.process.wait()
+    with contextlib.closing(Latches(tmp_path / "latches.txt")) as made:
+        yield made
 
 
 @pytest.fixture
@@ -90,9 +67,9 @@ def test_curator_resigns_before_its_rival_leads(parted, latches, who, megabytes)
     ensemble, cut = parted(kinds, {}, observers)
     elections = {f"{number}-{timeout}": (number, timeout) for number in apart for timeout in TIMEOUTS}
     for name, (number, timeout) in elections.items():
-        latches.join(f"holder-{name}", ensemble[number], f"/{name}", timeout)
+        latches.join(f"holder-{name}", ensemble[number].address, f"/{name}", timeout)
         latches.times(f"holder-{name}", "leads")
-        latches.join(f"rival-{name}", ensemble[1], f"/{name}", 30000)
+        latches.join(f"rival-{name}", ensemble[1].address, f"/{name}", 30000)
         latches.times(f"rival-{name}", "CONNECTED")
     writers = [ensemble[apart[-1]].session() for _ in range(megabytes)]
     cut(apart)
@@ -114,7 +91,7 @@ def test_a_healthy_ensemble_closes_no_connection_of_a_holder(make_ensemble, latc
             ensemble[number].write_files()
     ensemble.start_led_by(3)
     for server in ensemble:
-        latches.join(f"holder-{server.identity}", server, f"/{server.identity}", 6000)
+        latches.join(f"holder-{server.identity}", server.address, f"/{server.identity}", 6000)
         latches.times(f"holder-{server.identity}", "leads")
     # This client pings more seldom than Curator, so each of its answers needs a confirmation.
     session = ensemble[4].session(timeout_ms=8000)

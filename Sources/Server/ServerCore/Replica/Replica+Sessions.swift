@@ -81,6 +81,12 @@ extension Replica {
         guard SessionPassword.matches(password, session: session) else {
             return refuseSession(connection)
         }
+        if refusesDuringRoll(session) {
+            log(.info, "roll", of: connection.address) {
+                "Refusing the client at /\($0) once, because this server restarts soon"
+            }
+            return close(connection)
+        }
         // Close the session's previous connection here. While the session was on another server,
         // the leader refused the writes of that connection. Now that the session is back on this
         // server, the leader would accept its later writes, although the earlier ones are missing.

@@ -77,6 +77,7 @@ package final class Replica {
     var slowRequests = SlowRequestLog()
     var warnings = EarlyWarnings()
     var treePoll = TreePoll()
+    var rollRefusals = RollRefusals()
     /// The disks of this server, by the settings that name them.
     var disks: [String: DiskForecast] = [:]
     /// The spans that the driver has exported, and those that it has dropped.
