@@ -166,6 +166,16 @@ package enum Mutant: String, CaseIterable, Sendable {
     case cutOffServerHolds
     /// A former leader gets a snapshot, because it has logged writes that no other server has.
     case formerLeaderReloads
+    /// While one voter is cut off, another one leaves the leader for a late heartbeat.
+    case lateHeartbeatElects
+    /// A leader whose disk hangs steps down, although its followers commit without it.
+    case hungLeaderStepsDown
+    /// A hand-over waits until the successor has acknowledged every proposal.
+    case handOverAwaitsAll
+    /// A server keeps a tree that differs from the majority's.
+    case wrongTreeKept
+    /// A server gives up its tree because one other server has a different one.
+    case minorityTreeBelieved
 
     // MARK: A lost majority
     /// A recovery continues with the first disk that can be read, not with the best one.

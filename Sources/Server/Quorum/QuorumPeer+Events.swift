@@ -41,7 +41,9 @@ extension QuorumPeer {
     }
 
     /// Records that the timer of the driver has fired much too late.
-    package mutating func stalled(now: Int64) { context.health.pauses.add(now: now) }
+    package mutating func stalled(for time: Int64, now: Int64) {
+        context.health.paused(for: time, now: now)
+    }
 
     /// Handles a pause of this process, in milliseconds: the machine slept, or something stopped it.
     ///
@@ -110,7 +112,7 @@ extension QuorumPeer {
     package mutating func logged(through zxid: Zxid, now: Int64) {
         context.now = now
         context.history.becameDurable(through: zxid)
-        context.health.disk.synced(now: now)
+        context.health.synced(now: now)
         leader?.logged(&context)
         learner?.logged(&context)
         settle()

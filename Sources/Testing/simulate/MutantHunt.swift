@@ -92,6 +92,8 @@ struct MutantHunt {
             [
                 .rejoinSendsEarly, .ownSilenceLearned, .failedLeaderStands, .isolatedServerStands,
                 .slowLeaderStays, .slowNetworkElects, .cutOffServerHolds, .formerLeaderReloads,
+                .lateHeartbeatElects,
+                .hungLeaderStepsDown, .handOverAwaitsAll, .wrongTreeKept, .minorityTreeBelieved,
             ].contains(self)
         }
 

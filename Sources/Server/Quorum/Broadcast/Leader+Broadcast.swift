@@ -22,6 +22,7 @@ extension Leader {
         context.effects.append(proposal)
         lag.proposed(proposal.zxid, now: context.now)
         let bytes = proposal.packet(.proposal).encoded
+        bytesSinceSync += bytes.count
         for index in learners.indices
         where learners[index].isForwarding && learners[index].kind == .follower {
             context.effects.send(learners[index].link, bytes)
@@ -76,6 +77,7 @@ extension Leader {
     /// Counts the leader's own acknowledgement: its log is durable up to a new position.
     mutating func logged(_ context: inout PeerContext) {
         lag.acknowledged(context.history.durable)
+        bytesSinceSync = 0
         hasNewAcknowledgements = true
         evaluateAcknowledgements(&context)
     }

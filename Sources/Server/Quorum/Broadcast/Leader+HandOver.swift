@@ -1,3 +1,4 @@
+import AviaryMutants
 import AviaryRecords
 
 // The hand-over of leadership on request. The leader proposes a configuration change that changes
@@ -60,7 +61,8 @@ extension Leader {
             handOver = nil
             return zxid
         }
-        let needed = candidate.readsSecureClients ? planned.zxid : lastProposed
+        let logsAll = candidate.readsSecureClients && !Mutant.handOverAwaitsAll.isOn
+        let needed = logsAll ? planned.zxid : lastProposed
         if candidate.acknowledged >= needed { return zxid }
         let before = Zxid(planned.zxid.rawValue - 1)
         guard let first = context.history.tail.first?.zxid, first <= before else { return nil }

@@ -1,7 +1,8 @@
+import AviaryMutants
 import AviaryRecords
 
 // Liveness: the leader pings its learners and drops silent ones. It steps down if it loses its
-// quorum, or if its own disk makes no progress.
+// quorum, or if its own disk makes no progress and the others need it.
 
 extension Leader {
     var nextDeadline: Int64? {
@@ -33,13 +34,22 @@ extension Leader {
             return
         }
         if let since = lag.since, context.now - since > context.syncTime,
-            !context.isQuorum([context.settings.myID])
+            !context.isQuorum([context.settings.myID]), !canLeadWithoutDisk(context)
         {
             end("the log of this server does not become durable")
             return
         }
         nextPingCounts.toggle()
         ping(&context) { $0.isForwarding }
+    }
+
+    /// Returns whether the followers commit alone, and no learner needs this server's log.
+    ///
+    /// To step down would then only drop this server's clients. But the unwritten log fills the memory.
+    private func canLeadWithoutDisk(_ context: PeerContext) -> Bool {
+        let followers = Set(learners.filter { $0.kind == .follower }.map(\.server))
+        return signs.haveBegun && bytesSinceSync < 4 << 20 && !Mutant.hungLeaderStepsDown.isOn
+            && learners.allSatisfy { $0.phase == .serving } && context.isQuorum(followers)
     }
 
     /// Handles a link that a learner has closed.
@@ -63,6 +73,8 @@ extension Leader {
         else { return }
         context.effects.add(.quorumClose(learner.link))
         learnerLeft(learner.link, &context)
+        guard hasEnded else { return }
+        context.health.note("its links got stuck, and its followers left it", now: context.now)
     }
 
     /// Handles a pause of this process, which is no silence of its learners.

@@ -33,10 +33,11 @@ extension Leader {
             heartbeats.add(round: syncs.sent, now: context.now)
         }
         signs.majority?.check(now: context.now)
-        guard let silence = signs.majority?.silence, silence >= 5 * context.silenceLimit(),
+        guard let silence = signs.majority?.silence,
+            silence >= 3 * context.silenceLimit() + 2 * context.settings.leaderTimeout,
             !isLoaded(context)
         else { return }
-        context.health.outages.add(now: context.now)
+        context.health.lostContact(for: silence, now: context.now)
         end("no majority of the voters has answered for \(silence) ms")
     }
 

@@ -34,6 +34,8 @@ struct Leader: LearnerMaster {
     var heartbeats = SentHeartbeats()
     /// The proposals that this server's own log does not hold durably yet.
     var lag = AcknowledgementLag()
+    /// The size of the proposals since that log has last made progress.
+    var bytesSinceSync = 0
     /// When the leadership ends if the present phase has not found its quorum.
     var phaseDeadline: Int64
     /// When the leadership ends if no quorum has promised by then; set when a voter prefers a

@@ -55,15 +55,15 @@ extension Learner {
             context.now >= check
         else { return }
         watch?.own.check(now: context.now)
-        guard let silence = watch?.own.silence, silence >= context.silenceLimit() else { return }
-        suspicion = Suspicion(leader: leader, epoch: epoch)
+        guard let silence = watch?.own.silence else { return }
+        if silence >= context.silenceLimit() { suspicion = Suspicion(leader: leader, epoch: epoch) }
         leaveIfMajorityAgrees(&context)
         // To leave alone must cost no connection, because the leader may be back in a moment.
         guard !hasEnded, context.settings.logsSessionMoves, context.loggedMoves?.canRejoin == true,
             silence >= 3 * context.silenceLimit()
         else { return }
         isCutOff = true
-        context.health.outages.add(now: context.now)
+        context.health.lostContact(for: silence, now: context.now)
         end("this server has heard nothing from it for \(silence) ms")
     }
 
@@ -132,7 +132,11 @@ extension Learner {
         guard let watch else { return }
         let now = context.now
         let looking = Set(watch.witnesses.filter { $0.value == .max }.keys)
-        if context.isQuorum(looking.union([context.settings.myID])) {
+        // A voter that is cut off looks all the time. One late heartbeat here must not count with it.
+        let isOverdue =
+            doubtsLeader(context) || comparison?.isLeaderSlow == true
+            || Mutant.lateHeartbeatElects.isOn
+        if isOverdue, context.isQuorum(looking.union([context.settings.myID])) {
             leaderIsGone = true
             return end("a majority of the voters looks for another leader")
         }
@@ -167,7 +171,7 @@ extension PeerContext {
     /// link, and says nothing about the next silence of a leader.
     mutating func learn(silence: Int64) {
         if Mutant.ownSilenceLearned.isOn { return silences.add(silence, now: now) }
-        guard silence < silenceLimit() else { return health.outages.add(now: now) }
+        guard silence < silenceLimit() else { return health.lostContact(for: silence, now: now) }
         silences.add(min(silence, settings.leaderTimeout), now: now)
     }
 }

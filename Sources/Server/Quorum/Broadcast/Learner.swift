@@ -349,6 +349,7 @@ struct Learner {
             return
         }
         context.health.links[master, default: LinkDelay()].measured(context.now - introducedAt)
+        context.outage.foundLeader(now: context.now)
         var answer: Int32 = -1
         if epoch > context.history.acceptedEpoch {
             context.history.accept(epoch)

@@ -108,6 +108,8 @@ struct Election {
         proposal.version = Notification.version
         if mayVote, proposal.leader != Vote.none.leader { received[me] = proposal }
         finalAt = nil
+        // A server that was cut off may hear of the result only when it asks again.
+        if context.outage.cutOffAt != nil { resendDelay = context.settings.resendDelay.lowerBound }
         broadcast(context)
     }
 

@@ -6,15 +6,40 @@ struct Health {
     /// The links to other voters.
     var links: [ServerID: LinkDelay] = [:]
     /// The times when this process did not run.
-    var pauses = Incidents()
+    private(set) var pauses = Incidents()
     /// The times when this server heard nothing from its leader, or from its followers.
-    var outages = Incidents()
+    private(set) var outages = Incidents()
+    /// The last single fault, which may be over.
+    private(set) var incident: (text: String, time: Int64)?
     /// Whether the leader has found that the links of this server are slow.
     var hasSlowLinks = false
     /// Whether a majority has another tree.
     ///
     /// This server then neither leads nor serves.
     var hasWrongTree = false
+
+    /// Records a fault, unless a pause of the process has just caused it.
+    mutating func note(_ text: String, now: Int64) {
+        guard now - (pauses.last ?? now - 1000) >= 1000 else { return }
+        incident = (text, now)
+    }
+
+    mutating func paused(for time: Int64, now: Int64) {
+        note("its process stalled for \(time) ms", now: now)
+        pauses.add(now: now)
+    }
+
+    mutating func synced(now: Int64) {
+        if disk.hangs(now: now), let since = disk.openSince {
+            note("its disk needed \(now - since) ms for a sync", now: now)
+        }
+        disk.synced(now: now)
+    }
+
+    mutating func lostContact(for time: Int64, now: Int64) {
+        note("it had no contact with the leader or the majority for at least \(time) ms", now: now)
+        outages.add(now: now)
+    }
 
     /// Forgets the verdicts of the last leader; the usual round trips stay.
     mutating func roleEnded() {
@@ -58,7 +83,7 @@ struct Incidents {
     /// The longest time between two events that belong together, and after the last one.
     private static let gap: Int64 = 10_000
 
-    private var last: Int64?
+    private(set) var last: Int64?
     private var isRepeated = false
 
     mutating func add(now: Int64) {
@@ -94,6 +119,12 @@ extension QuorumPeer {
             ),
         ]
         return all.filter(\.0).map(\.1)
+    }
+
+    /// Returns the last fault of this server, if it was within a minute.
+    package func incident(now: Int64) -> String? {
+        guard let (text, time) = context.health.incident, now - time < 60_000 else { return nil }
+        return "\(text), \((now - time) / 1000) s ago"
     }
 
     /// Returns why this server serves no clients.

@@ -45,7 +45,10 @@ extension Learner {
         // After a pause of this process, such reports are old, and come all at once.
         unheardSince = cause == .unheard ? unheardSince ?? context.now : nil
         isUnheard = context.now - (unheardSince ?? context.now) > 2 * context.settings.leaderTimeout
-        if isUnheard { return end("nothing that this server sends arrives there") }
+        if isUnheard {
+            context.health.note("its packets did not reach the leader", now: context.now)
+            return end("nothing that this server sends arrives there")
+        }
         context.health.hasSlowLinks = delay > 0 && !isOfLeader
         guard delay > 0, isOfLeader, !Mutant.slowLeaderStays.isOn else {
             if comparison.take() != nil { watch?.witnesses = [:] }

@@ -24,6 +24,13 @@ struct Outage {
     fileprivate var hasHeardVoter = false
     /// Since when the other voters are known to have a leader.
     fileprivate var othersServeSince: Int64?
+
+    /// Handles the offer of a leader's epoch.
+    ///
+    /// If this server was cut off, it is probably the one that fails to catch up now.
+    mutating func foundLeader(now: Int64) {
+        if cutOffAt != nil { othersServeSince = othersServeSince ?? now }
+    }
 }
 
 /// Whether the clients of a server without a leader should wait there.

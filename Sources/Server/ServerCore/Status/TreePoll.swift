@@ -1,3 +1,4 @@
+import AviaryMutants
 import AviaryRecords
 import Quorum
 import Tree
@@ -63,6 +64,9 @@ extension Replica {
         let known = comparableDigests + [presentDigest]
         guard let own = known.last(where: { $0.zxid == report.zxid }) else { return }
         if own.digest != report.digest { treePoll.isChallenged = true }
+        if treePoll.isChallenged, Mutant.minorityTreeBelieved.isOn {
+            peer?.giveUpTree(now: now.monotonicMilliseconds)
+        }
         peer?.send(DigestReport(own.zxid, own.digest, isQuestion: false), to: server)
     }
 
@@ -71,7 +75,7 @@ extension Replica {
             report.zxid >= database.aheadThrough
         else { return }
         let opponents = treePoll.opponents(after: report, of: server)
-        guard peer?.isQuorum(opponents) == true else { return }
+        guard peer?.isQuorum(opponents) == true, !Mutant.wrongTreeKept.isOn else { return }
         let folder = "differing-\(lastZxid.hex)"
         (treePoll.folder, treePoll.hasGivenUp) = (folder, true)
         log(

@@ -7,6 +7,7 @@
 
 import AviaryJute
 package import AviaryRecords
+import Quorum
 import Tree
 
 /// One thing that is wrong, or soon will be.
@@ -71,7 +72,13 @@ extension Replica {
                 let line = String(warning.text.map { $0.isWhitespace ? " " : $0 })
                 return MetricSample("\(kind)_finding_\(place + 1)", .text(start + name + line))
             }
-        }
+        } + incidentSamples
+    }
+
+    /// The last fault that is over; it counts as no warning.
+    private var incidentSamples: [MetricSample] {
+        guard let text = peer?.incident(now: now.monotonicMilliseconds) else { return [] }
+        return [MetricSample("health_incident", .text(text))]
     }
 
     /// Returns the znodes of the warnings that a caller may know, each with its sentence in `mntr`.

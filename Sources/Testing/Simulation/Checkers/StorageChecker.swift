@@ -15,12 +15,15 @@ final class StorageChecker {
     /// The first failure.
     private(set) var failure: String?
 
+    /// A server that gets a wrong byte on purpose, and so logs other content than the rest.
+    var misled: ServerID?
+
     private func fail(_ reason: String) {
         if failure == nil { failure = reason }
     }
 
     func appended(_ server: ServerID, _ entries: [LogEntry]) {
-        for entry in entries {
+        for entry in entries where server != misled {
             if let other = written.updateValue(entry.bytes, forKey: entry.zxid),
                 other != entry.bytes
             {

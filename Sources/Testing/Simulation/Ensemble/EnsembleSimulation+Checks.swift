@@ -45,7 +45,7 @@ extension EnsembleSimulation {
     func look(at replica: Replica, _ host: Int) {
         let server = servers[host]
         if let reason = storageChecker.failure { fail(reason) }
-        if replica.metrics[.digestMismatchesCount] > 0 {
+        if replica.metrics[.digestMismatchesCount] > 0, sickness?.damaged != host {
             fail("S7: server \(server.id) has a different tree than its leader")
         }
         switch replica.currentRole {
@@ -69,7 +69,7 @@ extension EnsembleSimulation {
         server.isServing = true
         holders?.check(replica, of: server.id)
         checkConfiguration(replica, server)
-        compareTrees(replica, server)
+        if sickness?.damaging != host { compareTrees(replica, server) }
     }
 
     /// Checks that the configuration of a server is committed, and that a leader is a voter in it.

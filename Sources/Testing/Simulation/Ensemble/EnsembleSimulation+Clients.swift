@@ -65,7 +65,8 @@ extension EnsembleSimulation {
         if movesLeader, random.chance(1, in: 30) {
             return send(number, .handOver(to: random.number(1...membership.voters.count)))
         }
-        if isReconfiguring, admin == nil, number == 0, !movesLeader || seed % 8 == 3,
+        if isReconfiguring, admin == nil, sickness == nil, number == 0,
+            !movesLeader || seed % 8 == 3,
             random.chance(1, in: 12)
         {
             return changeMembers(number)

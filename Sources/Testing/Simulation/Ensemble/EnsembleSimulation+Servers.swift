@@ -102,6 +102,7 @@ extension EnsembleSimulation {
                     replica.electionDialFailed(link, time)
                 }
             case (.received(let bytes), true):
+                let bytes = sickness?.deliver(bytes, to: host) ?? bytes
                 replica.quorumReceived(link, bytes.rawSpan, time)
             case (.received(let bytes), false):
                 replica.electionReceived(link, bytes.rawSpan, time)
@@ -220,6 +221,8 @@ extension EnsembleSimulation {
     /// Lets a replica do what is due, and gives its delayed clients a turn.
     func hitDeadline(_ host: Int) {
         let server = servers[host]
+        // A timer that an earlier one has replaced fires too. In long runs, those would pile up.
+        if sickness != nil, server.timer ?? now > now { return }
         server.timer = nil
         server.replica?.hitDeadline(moment(host))
         server.replica?.beginTurn()

@@ -146,8 +146,9 @@ package final class EnsembleSimulation {
         self.network = SimulatedNetwork(random: random.fork())
         let voters = admin == nil ? [3, 3, 3, 5][random.below(4)] : 3
         let observers = admin == nil ? [0, 0, 1][random.below(3)] : 0
-        self.isReconfiguring = admin != nil || movesLeader || !isSick && random.chance(1, in: 2)
-        let spares = admin != nil ? 9 : isReconfiguring ? random.number(0...2) : 0
+        self.isReconfiguring =
+            admin != nil || movesLeader || (isSick ? seed % 5 < 3 : random.chance(1, in: 2))
+        let spares = admin != nil ? 9 : isReconfiguring && !isSick ? random.number(0...2) : 0
         let members = (1...voters + observers).map { number in
             naming.member(number, number <= voters ? .participant : .observer)
         }

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Quorum
 import ServerCore
 
 /// Partial faults, one after another, on servers with the default timeouts.
@@ -9,6 +10,7 @@ final class Sickness {
     private enum Episode: CaseIterable {
         case leaderPauses, noNetwork, blipThenLeaderLost, largePacketsVanish, star
         case slowLeader, slowNetwork, followerCutOff, linkReset, diskHangs
+        case moveUnderWrites, moveOffSlowDisk, flippedBit
     }
 
     /// What the clients may notice of an episode.
@@ -25,6 +27,8 @@ final class Sickness {
     }
 
     private static let second: Int64 = 1_000_000
+    /// The byte of which the data to damage consists.
+    private static let mark: UInt8 = 0x5A
 
     private unowned let ensemble: EnsembleSimulation
     private var random: SeededGenerator
@@ -33,6 +37,11 @@ final class Sickness {
     ///
     /// It grows after a pause of a leader, which the followers remember.
     private var failover = Sickness.second
+    /// The server that has got a wrong byte in this run.
+    private(set) var damaged: Int?
+    /// The same server, until its tree must be right again.
+    private(set) var damaging: Int?
+    private var isByteDue = false
 
     init(_ ensemble: EnsembleSimulation, random: SeededGenerator) {
         self.ensemble = ensemble
@@ -93,14 +102,10 @@ final class Sickness {
             guard let leader = recover() else { return Bounds(wait: 0) }
             impair([leader], voters, for: 2500, network.block)
             return Bounds(wait: failover, sick: leader, sickWait: .max, elects: true)
-        case .largePacketsVanish:
-            writers[leader].size = 20_000
-            impair([leader], voters, for: 7000, network.narrow)
-            defer { failover = 2 * second }
-            return Bounds(
-                wait: failover + second, sick: leader, sickWait: 6 * second, releases: true)
+        case .largePacketsVanish: return narrowLinks(of: leader)
         case .star:
             guard voters.count == 5 else { return suffer(.followerCutOff, leader, follower) }
+            if random.chance(2, in: 3) { fallSilent() }
             let rest = voters.filter { $0 != follower }
             impair(rest, rest, for: 5 * failover / 1000, network.block)
             return Bounds(wait: 4 * failover, elects: true)
@@ -111,20 +116,96 @@ final class Sickness {
             impair(voters, voters, for: 5000, slowDown)
             return Bounds(wait: second, elects: false)
         case .followerCutOff:
-            impair([follower], [leader], for: 4 * failover / 1000, network.block)
+            impair([follower], [leader], for: 1200, network.block)
+            for _ in 0..<10 * failover / second {
+                ensemble.stands(leader, for: 240_000)
+                wait(milliseconds: 280)
+            }
             return Bounds(
                 wait: second / 2, sick: follower, sickWait: 3 * failover, releases: true,
                 elects: false)
         case .linkReset:
             resetLink(of: follower)
             return Bounds(wait: second, elects: false)
-        case .diskHangs:
-            let sick = random.chance(1, in: 2) ? leader : follower
-            ensemble.servers[sick].syncTime = 14 * second...14 * second
-            wait(milliseconds: 13_000)
-            ensemble.servers[sick].syncTime = 100...1000
-            return Bounds(wait: second, sick: sick, sickWait: second, releases: true)
+        case .diskHangs: return hangDisk(of: random.chance(1, in: 2) ? leader : follower, leader)
+        case .moveUnderWrites, .moveOffSlowDisk:
+            guard ensemble.isReconfiguring else { return suffer(.leaderPauses, leader, follower) }
+            return move(from: leader, to: follower, isDiskSlow: episode == .moveOffSlowDisk)
+        case .flippedBit:
+            // A server replaces its tree only once. An observer master would pass the wrong byte on.
+            let port = ensemble.settings(of: ensemble.servers[follower]).quorum?.observerMasterPort
+            return damaged == nil && port == nil
+                ? damage(follower, leader) : suffer(.linkReset, leader, follower)
         }
+    }
+
+    /// Stops all writes until an election has begun, so that all servers enter it with the same history.
+    private func fallSilent() {
+        ensemble.quietUntil = ensemble.now + 5 * Sickness.second + 3 * failover
+        // Short sessions expire meanwhile.
+        wait(milliseconds: 5000)
+        for writer in writers { writer.forget() }
+    }
+
+    private func narrowLinks(of leader: Int) -> Bounds {
+        let second = Sickness.second
+        var sickWait = 4 * second + 2 * failover
+        writers[leader].size = 20_000
+        impair([leader], voters, for: sickWait / 1000 + 1000, ensemble.network.narrow)
+        // If its new link is stuck before the first heartbeat, only `syncLimit` ends the role.
+        if writers[leader].longestWait > sickWait, ensemble.servers[leader].isServing {
+            sickWait += 10 * second
+            wait(milliseconds: 10_000)
+        }
+        defer { failover = 2 * second }
+        return Bounds(wait: failover + second, sick: leader, sickWait: sickWait, releases: true)
+    }
+
+    private func hangDisk(of sick: Int, _ leader: Int) -> Bounds {
+        let second = Sickness.second
+        ensemble.servers[sick].syncTime = 14 * second...14 * second
+        wait(milliseconds: 13_000)
+        ensemble.servers[sick].syncTime = 100...1000
+        return Bounds(wait: second, sick: sick, sickWait: second, releases: sick != leader)
+    }
+
+    /// Hands over while the leader's disk is slow, or while the successor always owes an acknowledgement.
+    private func move(from leader: Int, to follower: Int, isDiskSlow: Bool) -> Bounds {
+        let slow = ensemble.servers[isDiskSlow ? leader : follower]
+        slow.syncTime = isDiskSlow ? 2_000_000...2_000_000 : 100_000...110_000
+        wait(milliseconds: isDiskSlow ? 1500 : 500)
+        writers[leader].askForHandOver(to: ensemble.servers[follower].id)
+        wait(milliseconds: 2000)
+        slow.syncTime = 100...1000
+        if ensemble.leaders != [follower] { ensemble.fail("S22: the successor does not lead") }
+        return Bounds(
+            wait: Sickness.second, sick: leader, sickWait: 2 * Sickness.second, releases: true)
+    }
+
+    /// Changes one byte of a new znode on its way to a follower.
+    private func damage(_ follower: Int, _ leader: Int) -> Bounds {
+        damaged = follower
+        damaging = follower
+        isByteDue = true
+        ensemble.storageChecker.misled = ensemble.servers[follower].id
+        writers[leader].createZnode(data: Array(repeating: Sickness.mark, count: 64))
+        wait(milliseconds: 6000)
+        damaging = nil
+        ensemble.storageChecker.misled = nil
+        return Bounds(
+            wait: Sickness.second / 2, sick: follower, sickWait: Sickness.second, releases: true,
+            elects: false)
+    }
+
+    /// Returns what a server receives of the bytes on its quorum link.
+    func deliver(_ bytes: [UInt8], to host: Int) -> [UInt8] {
+        guard isByteDue, host == damaging,
+            let range = bytes.firstRange(of: repeatElement(Sickness.mark, count: 8))
+        else { return bytes }
+        isByteDue = false
+        var changed = bytes
+        changed[range.upperBound - 1] ^= 1
+        return changed
     }
 
     /// Lets a follower rejoin its leader, while its writes wait for the disks of the others.

@@ -31,6 +31,8 @@ final class SteadyWriter {
     /// The version after the last write on this connection.
     private var version: Int32?
     private var answeredAt: Int64 = 0
+    /// The last request that does not set the znode.
+    private var otherXid: Int32 = 0
 
     init(_ ensemble: EnsembleSimulation, home: Int) {
         (self.ensemble, self.home, target) = (ensemble, home, home)
@@ -82,6 +84,19 @@ final class SteadyWriter {
         }
     }
 
+    func askForHandOver(to server: ServerID) {
+        let request = ReconfigRequest(
+            joining: nil, leaving: nil, members: ByteString("leader=\(server)"), version: -1)
+        send(.reconfig) { request.write(to: &$0) }
+    }
+
+    /// Creates a second ephemeral znode, which never changes.
+    func createZnode(data: [UInt8]) {
+        let request = CreateRequest(
+            path: Path("\(path)-fixed"), data: data, acl: ACL.open, flags: 1)
+        send(.create) { request.write(to: &$0) }
+    }
+
     /// Ends the session, so that its znode is gone before the inspection.
     func finish() { send(.closeSession) { _ in } }
 
@@ -99,7 +114,7 @@ final class SteadyWriter {
         }
         guard let header = try? ReplyHeader(from: &reader) else { return fail("gets no header") }
         (longest, answeredAt, lastZxid) = (longestWait, ensemble.now, header.zxid)
-        guard header.xid != Xid(1), !ensemble.isCalm else { return }
+        guard header.xid != Xid(otherXid), !ensemble.isCalm else { return }
         guard let stat = try? Stat(from: &reader) else { return fail("gets \(header.error)") }
         if let version, stat.version != version + 1 {
             fail("has written version \(stat.version) after \(version)")
@@ -112,6 +127,7 @@ final class SteadyWriter {
     private func send(_ type: OpCode, _ body: (inout JuteWriter) -> Void) {
         guard let end else { return }
         lastXid += 1
+        if type != .setData { otherXid = lastXid }
         let frame = [UInt8](frame: { writer in
             RequestHeader(xid: Xid(lastXid), type: type).write(to: &writer)
             body(&writer)
