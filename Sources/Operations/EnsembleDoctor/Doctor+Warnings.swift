@@ -21,7 +21,21 @@ extension Doctor {
                 if ids[warning]?.last != server.id { ids[warning, default: []].append(server.id) }
             }
         }
-        return order.map { finding(of: $0, ids[$0] ?? []) } + unchecked
+        return order.map { finding(of: $0, ids[$0] ?? []) } + incidents + unchecked
+    }
+
+    /// The recent faults of servers that report no symptom now.
+    private var incidents: [Finding] {
+        facts.servers.compactMap { server in
+            guard let text = server.incident,
+                !server.warnings.contains(where: { $0.kind == .health })
+            else { return nil }
+            return Finding(
+                Finding.incidentCode, .hint, server: server.id, "server \(server.id): \(text)",
+                remedy: byHand(
+                    "check that machine and its network. The servers work around a broken link between followers, and do not report it"
+                ))
+        }
     }
 
     /// Names the servers of which only their answers are known.

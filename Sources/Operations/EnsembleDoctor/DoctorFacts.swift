@@ -78,6 +78,7 @@ extension ServerFacts {
         configurationVersion = seen.configurationVersion
         self.lag = lag
         earlyWarnings = seen.earlyWarnings
+        incident = seen.incident
         (warnings, tellsHealth) = (seen.warnings, seen.tellsHealth)
         (isRootOpen, hasApplications) = (seen.isRootOpen, seen.hasApplications)
     }

@@ -31,6 +31,9 @@ package struct Finding: Equatable, Sendable {
         case removeLeftovers
     }
 
+    /// The code of the hint about a recent fault.
+    package static let incidentCode = "server-incident"
+
     /// A word for programs, such as `myid-missing`.
     package var code: String
     /// How serious the finding is.

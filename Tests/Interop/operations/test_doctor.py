@@ -121,7 +121,7 @@ def test_a_healthy_ensemble_has_no_findings(patient):
         ended, out, _ = patient.aviary("doctor")
         return ended == 0 and out
     out = eventually(healthy, 20, "a doctor without errors")
-    assert "nothing is wrong" in out or "disk" in out
+    assert "nothing is wrong" in out or "no server reports a fault now" in out or "disk" in out
 
 
 FILES = {  # code of the finding: (file of a stopped server, its new text). Without a file name, it is the member list.

@@ -5,6 +5,7 @@ import pathlib
 import socket
 import struct
 import subprocess
+import time
 
 import pytest
 
@@ -31,16 +32,19 @@ def slow_disk(tmp_path):
     set_time(0)
 
 
-def test_a_paused_leader_keeps_its_busy_clients_and_its_tree(make_ensemble):
+def test_a_paused_leader_keeps_its_busy_clients_and_its_tree(make_ensemble, aviary):  # noqa: F811
     ensemble = make_ensemble(3, config=DEFAULTS).start().wait_ready()
     with BusyClients([each.address for each in ensemble], each=1) as busy:
         leader, followers = ensemble.leader(), ensemble.followers()
         before = len(leader.log)
         leader.pause()
         eventually(lambda: any("Mode: leader" in each.word("srvr") for each in followers), 30, "another leader")
+        time.sleep(1)
         leader.resume()
         assert busy.take_dropped() == []
     assert "Getting a snapshot" not in leader.log[before:]
+    said = aviary("doctor", "-s", ",".join(each.address for each in ensemble))[1]
+    assert "zk_health_incident" in leader.word("mntr") and "nothing is wrong" not in said, said
 
 
 def test_a_winner_whose_quorum_port_is_taken_lets_another_server_lead(make_ensemble):

@@ -22,6 +22,15 @@ struct DoctorWarningTests {
         #expect(findings.last?.text == "servers 1, 3: /a has no known ACL")
     }
 
+    @Test func `a recent fault is a hint, unless its server is still sick`() {
+        var facts = DoctorTests.healthy
+        facts.servers[1].incident = "its process stalled"
+        #expect(Doctor.examine(facts).map(\.text) == ["server 2: its process stalled"])
+        #expect(Doctor.examine(facts).map(\.severity) == [.hint])
+        facts.servers[1].warnings = [ServerWarning(.health, "its disk hangs")]
+        #expect(Doctor.examine(facts).map(\.code) == ["server-sick"])
+    }
+
     @Test func `trees are compared at the newest zxid that two servers have`() {
         func groups(_ texts: String...) -> [[Int]] {
             let trees = texts.enumerated().map { ($0 + 1, TreeDigests($1)) }

@@ -38,9 +38,9 @@ struct FindingText {
             lines.append("         \(remedy.plainText)")
         }
         guard findings.contains(where: { $0.severity != .hint }) else {
-            let end =
-                shownBefore == 0
-                ? "nothing is wrong" : "\(shownBefore.counted("warning")), no error"
+            let isCalm = !findings.contains { $0.code == Finding.incidentCode }
+            let verdict = isCalm ? "nothing is wrong" : "no server reports a fault now"
+            let end = shownBefore == 0 ? verdict : "\(shownBefore.counted("warning")), no error"
             return (lines + [end]).joined(separator: "\n")
         }
         let mendable = findings.count { $0.repair != nil }

@@ -52,6 +52,8 @@ package struct ServerStatus: Sendable {
     package var warnings: [ServerWarning] = []
     /// Whether the server watches its own disk, process and links.
     package private(set) var tellsHealth = false
+    /// Its last fault within a minute, which may be over.
+    package private(set) var incident: String?
     /// What it has found there, and why it does not serve.
     package var symptoms: [String] { warnings.filter { $0.kind == .health }.map(\.text) }
     /// The digest of the server's tree at its last zxid.
@@ -186,6 +188,7 @@ package struct ServerStatus: Sendable {
         }
         warnings = answer.figures.warnings
         tellsHealth = answer.figures.hasHealth
+        incident = answer.figures["zk_health_incident"]
         hasApplications = answer.figures["zk_applications"] != nil
         isRootOpen = answer.figures.count("zk_root_open") == 1
         digests = TreeDigests(answer.figures["zk_tree_digest"])

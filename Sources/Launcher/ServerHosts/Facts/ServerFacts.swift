@@ -122,6 +122,8 @@ package struct ServerFacts: Equatable, Sendable {
     package var hasApplications = false
     /// Whether it watches its own disk, process and links.
     package var tellsHealth = true
+    /// Its last fault within a minute, which may be over.
+    package var incident: String?
     /// The warnings with their znode or file.
     package var warnings: [ServerWarning] = []
     /// The version of the configuration that the server uses, in hexadecimal.
