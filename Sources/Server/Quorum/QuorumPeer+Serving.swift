@@ -60,6 +60,14 @@ extension QuorumPeer {
         settle()
     }
 
+    /// Steps down if this server leads without its disk, because a change of members must write files.
+    package mutating func requireDisk(now: Int64) {
+        guard let since = leader?.lag.since, now - since > context.syncTime,
+            !context.isQuorum([settings.myID])
+        else { return }
+        endLeadership("its disk hangs, and a change of members needs it", now: now)
+    }
+
     /// Tells the other servers that this one begins or ends long work, and may be silent meanwhile.
     package mutating func announce(isBusy: Bool, now: Int64) {
         context.now = now

@@ -81,6 +81,24 @@ def test_a_slow_disk_is_named_and_the_leader_leaves_it(aviary, slow_disk):  # no
     assert "takes over without a reconfig" in (aviary.folder / "home/local/1/server.log").read_text()
 
 
+def test_a_leader_whose_disk_hangs_leads_until_the_members_change(aviary, slow_disk):  # noqa: F811
+    environment, set_time = slow_disk
+    (aviary.folder / "local.yaml").write_text("servers: 5\n")
+    aviary.do("up", aviary.folder / "local.yaml", "--detach")
+    aviary.do("stop", 1)
+    subprocess.run([places.aviary_binary(), "start", "1"], env=aviary.environment | environment, check=True)
+    aviary.ready()
+    aviary.do("leader", "move", 1)
+    with BusyClients(aviary.addresses().split(",")[1:2], each=1) as busy:
+        set_time(1e9)
+        with pytest.raises(Late):
+            eventually(lambda: aviary.mode(1) != "leader", 14, "another leader", every=2)
+        aviary.do("remove", 1)
+        assert busy.take_dropped() == []
+    [log] = (aviary.folder / "home/local/removed").glob("**/server.log")
+    assert "its disk hangs, and a change of members needs it" in log.read_text()
+
+
 def test_the_doctor_does_not_wait_for_a_disk_that_hangs(aviary, slow_disk):  # noqa: F811
     environment, set_time = slow_disk
     (aviary.folder / "one.yaml").write_text("servers: 1\n")

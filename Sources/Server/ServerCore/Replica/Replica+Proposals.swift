@@ -38,6 +38,7 @@ extension Replica {
             isEarlyError = true
         }
         if case .reconfig = body {
+            peer?.requireDisk(now: now.monotonicMilliseconds)
             // The leader may have resigned instead.
             guard isInOwnEpoch else { return nil }
             log(.info, "Proposing the reconfig \(zxid) for \(administrator(credentials))")
