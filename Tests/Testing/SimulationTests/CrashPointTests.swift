@@ -7,9 +7,10 @@ import Testing
 /// Crash points that few runs reach, with seeds from `simulate --power-losses --first 5000 --seeds 1000`.
 private let rare: [CrashPoint: UInt64] = [
     CrashPoint(.remove, .snapshot, .starting): 5127,
-    CrashPoint(.truncate, .log, .recovering): 5013,
-    CrashPoint(.sync, .log, .recovering): 5013,
+    CrashPoint(.truncate, .log, .recovering): 5018,
+    CrashPoint(.sync, .log, .recovering): 5018,
     CrashPoint(.remove, .log, .recovering): 5094,
+    CrashPoint(.remove, .log, .saving): 5026,
     CrashPoint(.remove, .snapshot, .snapshotting): 5002,
     CrashPoint(.truncate, .log, .truncating): 5019,
     CrashPoint(.sync, .log, .truncating): 5019,
