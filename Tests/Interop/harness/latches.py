@@ -40,7 +40,10 @@ def disconnects_of_a_roll(launcher, count):
         for name in names:
             latches.times(name, "leads")
         launcher.do("roll")
-        counts = [latches.times(name, "SUSPENDED") for name in names]
-        eventually(lambda: all(latches.events(name)[-1][0] == "leads" for name in names), 60, "all latches")
+        for name in names:
+            latches.times(name, "resigns")
+            # Curator calls the listeners of a connection in any order, so "leads" need not be the last event.
+            eventually(lambda name=name: len(latches.times(name, "leads")) > len(latches.times(name, "resigns")), 60,
+                       f"the leadership after {latches.events(name)}")
         assert "LOST" not in latches.file.read_text()
-        return [len(each) for each in counts]
+        return [len(latches.times(name, "SUSPENDED")) for name in names]
