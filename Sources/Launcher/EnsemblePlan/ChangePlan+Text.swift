@@ -52,7 +52,8 @@ extension ChangePlan {
         // Only the clients of the first server find none that has restarted.
         let tenths = Int((Double(counts[0]) * 10 / Double(total)).rounded()) + 10
         return text
-            + " The clients of the first may move twice: expect \(tenths / 10).\(tenths % 10) disconnects for each client."
+            + " The clients of the first may move twice: expect \(tenths / 10).\(tenths % 10) disconnects for each client,"
+            + " and more with session timeouts below 10 s."
     }
 
     /// Returns the plan as JSON; Documentation/CHANGE.md lists the fields.

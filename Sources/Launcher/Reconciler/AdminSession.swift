@@ -23,8 +23,9 @@ package protocol AdminSession: AnyObject {
     /// Makes a normal write, which a quorum must acknowledge; returns whether it has.
     func confirm(version: Int64?) async -> Bool
 
-    /// Asks these servers to refuse moving sessions for a moment. A change goes on if that fails.
-    func steerClients(awayFrom servers: [ServerID]) async
+    /// Asks these servers to refuse moving sessions for a moment; returns the error, if any.
+    func steerClients(awayFrom servers: [ServerID]) async -> ErrorCode?
+
     /// Forgets refused logins, because a server may have other settings now.
     func forgetRefusals()
 
@@ -33,7 +34,7 @@ package protocol AdminSession: AnyObject {
 }
 
 extension AdminSession {
-    package func steerClients(awayFrom servers: [ServerID]) async {}
+    package func steerClients(awayFrom servers: [ServerID]) async -> ErrorCode? { nil }
 }
 
 extension ErrorCode {

@@ -1,6 +1,7 @@
 // Performs one step of the planner, through the runtime or the session.
 
 import AviaryRecords
+import Configuration
 import EnsemblePlan
 import Messages
 
@@ -40,7 +41,11 @@ extension Reconciler {
     }
 
     private func restart(_ id: ServerID, _ view: EnsembleView) async throws -> Bool {
-        await session.steerClients(awayFrom: view.serversToAvoid(whileRestarting: id))
+        let later = view.serversToAvoid(whileRestarting: id)
+        if let failure = await session.steerClients(awayFrom: later) {
+            let text = "the write to \(RollNote.path) has failed (\(failure))"
+            settings.tell(.note("some clients may reconnect once more: \(text)"))
+        }
         return try await ask(about: id) { try await runtime.restart(id, view) }
     }
 

@@ -59,7 +59,7 @@ struct EnsembleObserver {
                 server.mode = server.isRunning ? .init(summary) : nil
                 let figures = answers[index].figures
                 server.connections = figures.count("zk_application_connections")
-                server.steersClients = figures.hasHealth
+                server.steersClients = figures.count("zk_roll_steers_clients") == 1
                 server.droppedConnections = figures.count("zk_leader_change_connections_dropped")
                 if server.isRunning, server.mode == nil {
                     server.isPaused = place.files?.isPaused ?? false

@@ -114,12 +114,17 @@ package final class EnsembleSession: AdminSession {
         return true
     }
 
-    package func steerClients(awayFrom servers: [ServerID]) async {
-        guard !servers.isEmpty || isSteering, let client = try? await connected() else { return }
+    package func steerClients(awayFrom servers: [ServerID]) async -> ErrorCode? {
+        guard !servers.isEmpty || isSteering else { return nil }
         isSteering = !servers.isEmpty
-        try? await client.delete(RollNote.path)
-        guard isSteering else { return }
-        _ = try? await client.create(RollNote.path, data: RollNote.data(servers), mode: .ephemeral)
+        // Mostly there is no note. An old one loses its effect within seconds.
+        try? await connected().delete(RollNote.path)
+        guard isSteering else { return nil }
+        do throws(ZooKeeperError) {
+            _ = try await connected().create(
+                RollNote.path, data: RollNote.data(servers), mode: .ephemeral)
+            return nil
+        } catch { return error.code }
     }
 
     package func close() async { await session.close() }

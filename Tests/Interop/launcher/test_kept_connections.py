@@ -54,9 +54,25 @@ def test_nor_with_tls(threads, launcher, tmp_path):
         assert set(busy.take_dropped()) == {addresses[leader - 1]}
 
 
+@pytest.mark.parametrize("threads", [0, 2])
+def test_a_client_with_one_address_is_refused_at_most_once_before_a_restart(threads, launcher, tmp_path):
+    host, port = start(launcher, {"aviary.ioThreads": threads}, tls="auto")[0].split(":")
+    files = closed.application(launcher.do, tmp_path / "shop")
+    context = ssl.create_default_context(cafile=files["ca"])
+    context.load_cert_chain(files["certfile"])
+    first = zkwire.Session(host, int(port), tls=context)
+    assert first.call(zkwire.CREATE, zkwire.Out().string("/zookeeper/roll").buffer(b"1").acl(zkwire.OPEN_ACL).int(1).bytes()).err == 0
+    with pytest.raises(zkwire.Disconnected):
+        zkwire.Session(host, int(port), tls=context, session=(first.id, first.passwd))
+    assert zkwire.Session(host, int(port), tls=context, session=(first.id, first.passwd)).id == first.id
+
+
 def test_the_key_turns_it_off(launcher):
     with BusyClients(start(launcher, {"aviary.keepConnections": False}), each=1) as busy:
         assert move(launcher)["droppedConnections"] == len(busy.take_dropped()) == 3
+        spec = launcher.folder / "orders.yaml"
+        spec.write_text(json.dumps({"servers": 3, "config": {"aviary.keepConnections": False, "tickTime": 2500}}))
+        assert "A client that moves to a later one reconnects again" in " ".join(launcher.do("plan", spec, code=2).split())
 
 
 @pytest.mark.parametrize("fault, cure", [("kill", "start"), ("pause", "resume")])

@@ -26,6 +26,7 @@ extension Replica {
         guard settings.quorum != nil else { return [] }
         return [
             MetricSample("application_connections", .gauge(Int64(applicationCount))),
+            MetricSample("roll_steers_clients", .gauge(settings.keepsConnections ? 1 : 0)),
             MetricSample("leader_change_connections_kept", .counter(outlived.kept)),
             MetricSample("leader_change_connections_dropped", .counter(outlived.dropped)),
         ]
