@@ -225,6 +225,8 @@ def judged(folder):
 
 def one_run(seed, seconds, options):
     """Makes a run in its own namespaces or with proxies, and returns its report."""
+    if options.folder:
+        os.makedirs(options.folder, exist_ok=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"aviary-torture-{seed}-", dir=options.folder))
     words = [sys.executable, str(HERE / "torture.py"), "--seed", str(seed), "--seconds", str(seconds), "--folder", str(folder)]
     words += ["--kinds", options.kinds] if options.kinds else []
