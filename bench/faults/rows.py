@@ -94,6 +94,15 @@ def no_network(world: World) -> None:
         world.network.card(server, loss=100)
 
 
+async def growing_outages(world: World) -> None:
+    """The network returns at each stage of the servers' timeouts, and of TCP's retransmissions."""
+    for tenths in itertools.cycle(range(13, 50, 3)):
+        no_network(world)
+        await sleep(tenths / 10)
+        world.healing.close()
+        await sleep(3)
+
+
 async def visit(world: World) -> None:
     """A client a second comes and goes, so that the server has something to log."""
     while world.system != "etcd":
@@ -247,6 +256,7 @@ ROWS = {
     "slow-disks-leader-killed": of_disk(then_leader_lost(lambda w: w.syncs(w.ids, 200), is_killed=True)),
     "blip-then-leader-lost": Row(blip_then_leader_lost),
     **each("no-network-{}s", (1, 5), lambda time: Row(repeated(no_network, time, 15), LONG_SESSIONS)),
+    "no-network-growing": Row(growing_outages, LONG_SESSIONS),
     **each("all-syncs-stall-{}s", (8, 15), lambda time: of_disk(repeated(lambda w: w.syncs(w.ids, FOREVER), time))),
     **each("any-leader-pauses-{}s", (0.3, 0.7, 2.5), lambda time: Row(repeated(pause_leader, time, 5))),
     **each("leader-pauses-once-{}s", (0.7, 4), lambda time: Row(repeated(pause_leader, time), LONG_SESSIONS)),

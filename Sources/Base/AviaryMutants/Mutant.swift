@@ -172,6 +172,12 @@ package enum Mutant: String, CaseIterable, Sendable {
     case hungLeaderStepsDown
     /// A hand-over waits until the successor has acknowledged every proposal.
     case handOverAwaitsAll
+    /// A leader with a slow disk hands over by a reconfig, which waits for that disk.
+    case handOverAwaitsDisk
+    /// A follower stays with a leader that reports that it hears nothing of it.
+    case unheardFollowerStays
+    /// After an outage, a server waits until TCP repeats the vote of the new leader.
+    case stuckLinkKept
     /// A server keeps a tree that differs from the majority's.
     case wrongTreeKept
     /// A server gives up its tree because one other server has a different one.

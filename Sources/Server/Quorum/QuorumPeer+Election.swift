@@ -141,6 +141,7 @@ extension QuorumPeer {
     mutating func electionHitDeadline() {
         election.hitDeadline(context)
         callAbsentVoters()
+        redialLeaderIfDue()
         exchange()
         mesh.callers.hitDeadline(&context)
         mesh.hitDeadline(isLooking: election.state == .looking, &context)
@@ -149,10 +150,9 @@ extension QuorumPeer {
 
     var electionDeadline: Int64? {
         let links = mesh.nextDeadline(isLooking: election.state == .looking, context)
-        guard let links, let votes = election.nextDeadline else {
-            return links ?? election.nextDeadline
-        }
-        return min(links, votes)
+        let earliest = min(
+            links ?? .max, election.nextDeadline ?? .max, context.outage.redialAt ?? .max)
+        return earliest == .max ? nil : earliest
     }
 
     /// Handles a connection to our election port; `link` came from `newLink()`.

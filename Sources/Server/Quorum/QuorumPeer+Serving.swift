@@ -1,3 +1,4 @@
+import AviaryMutants
 package import AviaryRecords
 
 // Calls from the replica while it serves clients.
@@ -75,6 +76,13 @@ extension QuorumPeer {
         learner?.announce(isBusy: isBusy, &context)
     }
 
+    /// Lets the followers wait longer for a heartbeat, because sessions with many ephemerals can end.
+    ///
+    /// The leader deletes those in one step, before it could announce that work.
+    package mutating func allowTime(forEphemerals count: Int) {
+        leader?.signs.slack = min(2000, Int64(count / 10_000 * 100))
+    }
+
     /// Returns whether enough voters of `membership` follow this leader for the change to take
     /// effect at once.
     package func canActivate(_ membership: Membership) -> Bool {
@@ -91,7 +99,9 @@ extension QuorumPeer {
     {
         context.now = now
         guard leader?.canSucceed(server, context) ?? false else { return false }
-        if keepsMembers, leader?.signs.haveBegun == true, context.health.disk.isSlow(now: now) {
+        if keepsMembers, leader?.signs.haveBegun == true, context.health.disk.isSlow(now: now),
+            !Mutant.handOverAwaitsDisk.isOn
+        {
             leader?.resign(for: server, &context)
             settle()
         } else {

@@ -93,7 +93,8 @@ struct MutantHunt {
                 .rejoinSendsEarly, .ownSilenceLearned, .failedLeaderStands, .isolatedServerStands,
                 .slowLeaderStays, .slowNetworkElects, .cutOffServerHolds, .formerLeaderReloads,
                 .lateHeartbeatElects,
-                .hungLeaderStepsDown, .handOverAwaitsAll, .wrongTreeKept, .minorityTreeBelieved,
+                .hungLeaderStepsDown, .handOverAwaitsAll, .handOverAwaitsDisk,
+                .unheardFollowerStays, .stuckLinkKept, .wrongTreeKept, .minorityTreeBelieved,
             ].contains(self)
         }
 

@@ -8,6 +8,7 @@ import subprocess
 import time
 
 import pytest
+from conformance import zkwire
 
 from harness import places
 from harness.busy import BusyClients
@@ -97,6 +98,24 @@ def test_a_leader_whose_disk_hangs_leads_until_the_members_change(aviary, slow_d
         assert busy.take_dropped() == []
     [log] = (aviary.folder / "home/local/removed").glob("**/server.log")
     assert "its disk hangs, and a change of members needs it" in log.read_text()
+
+
+def test_a_leader_whose_disk_hangs_steps_down_before_its_memory_fills(aviary, slow_disk):  # noqa: F811
+    environment, set_time = slow_disk
+    aviary.do("up", "--detach")
+    aviary.do("stop", 1)
+    subprocess.run([places.aviary_binary(), "start", "1"], env=aviary.environment | environment, check=True)
+    aviary.ready()
+    aviary.do("leader", "move", 1)
+    host, port = aviary.addresses().split(",")[1].split(":")
+    session = zkwire.Session(host, int(port), io_timeout=60)
+    set_time(1e9)
+
+    def writes(size: int) -> bool:
+        return session.call(zkwire.SET_DATA, zkwire.Out().string("/").buffer(bytes(size)).int(-1).bytes()).err == 0
+    assert all(writes(1_000_000) for _ in range(5))
+    eventually(lambda: writes(1) and "leader" in (aviary.mode(2), aviary.mode(3)), 60, "another leader", every=2)
+    assert "the log of this server does not become durable" in (aviary.folder / "home/local/1/server.log").read_text()
 
 
 def test_the_doctor_does_not_wait_for_a_disk_that_hangs(aviary, slow_disk):  # noqa: F811

@@ -98,6 +98,9 @@ final class Scenario {
         case "timeout": try limitSilence(verb)
         case "freeze": for host in try hosts(verb) { network.frozen.insert(host) }
         case "thaw": for host in try hosts(verb) { network.frozen.remove(host) }
+        case "ephemerals":
+            let (host, count) = (try host(verb, 0), try verb.number(1))
+            servers[host].peer?.allowTime(forEphemerals: count)
         case "wait": pass(Int64(try verb.number(0)))
         case "status": for host in servers.indices { note(host, state(of: host)) }
         default: throw verb.mistake("there is no such verb")

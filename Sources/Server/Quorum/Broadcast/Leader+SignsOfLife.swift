@@ -13,6 +13,8 @@ struct LifeSigns {
     var next: Int64?
     /// Whether this server has long work to do, and may be silent meanwhile.
     fileprivate var isBusy = false
+    /// The milliseconds of work that can begin without an announcement.
+    var slack: Int64 = 0
     /// Whether the followers have got signs.
     fileprivate(set) var haveBegun = false
     /// The last round of pings that a majority has answered.
@@ -57,7 +59,7 @@ extension Leader {
         }
         signs.haveBegun = true
         signs.next = context.now + interval
-        let promise = signs.isBusy ? context.syncTime : interval
+        let promise = signs.isBusy ? context.syncTime : interval + signs.slack
         send(SignOfLife(next: Int32(clamping: promise)), &context)
     }
 

@@ -13,6 +13,7 @@ extension Learner {
     /// would count the votes of former ones.
     mutating func isSound(_ proposal: Proposal, _ context: inout PeerContext) -> Bool {
         guard context.isReadable(proposal) else {
+            context.health.note("it received a damaged proposal from the leader", now: context.now)
             endAndRest(
                 "the leader proposed \(proposal.bytes.count) bytes as \(proposal.zxid) that are not"
                     + " a transaction with that zxid; they were not logged", &context)

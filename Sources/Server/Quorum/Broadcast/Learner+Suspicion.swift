@@ -12,6 +12,8 @@ struct LeaderWatch {
     var own: SilenceWatch
     /// The voters that hear nothing either, with the time until which their word counts.
     var witnesses: [ServerID: Int64] = [:]
+    /// Until this time, another voter may leave on this server's word, and must not be left alone.
+    var boundUntil: Int64?
 }
 
 /// A leader that a majority has left.
@@ -42,6 +44,10 @@ extension Learner {
     /// last promise still counts.
     mutating func heardLeader(promise: Int64?, _ context: inout PeerContext) {
         guard let silence = watch?.own.heard(promise: promise, now: context.now) else { return }
+        if let end = watch?.boundUntil, context.now > end {
+            watch?.boundUntil = nil
+            if comparison?.isLeaderSlow != true { watch?.witnesses = [:] }
+        }
         guard silence > 0 else { return }
         context.learn(silence: silence)
         if comparison?.isLeaderSlow != true { watch?.witnesses = [:] }
@@ -56,7 +62,10 @@ extension Learner {
         else { return }
         watch?.own.check(now: context.now)
         guard let silence = watch?.own.silence else { return }
-        if silence >= context.silenceLimit() { suspicion = Suspicion(leader: leader, epoch: epoch) }
+        if silence >= context.silenceLimit() {
+            suspicion = Suspicion(leader: leader, epoch: epoch)
+            watch?.boundUntil = context.now + context.settings.leaderTimeout
+        }
         leaveIfMajorityAgrees(&context)
         // To leave alone must cost no connection, because the leader may be back in a moment.
         guard !hasEnded, context.settings.logsSessionMoves, context.loggedMoves?.canRejoin == true,
@@ -100,7 +109,8 @@ extension Learner {
         _ notification: Notification, from server: ServerID, _ context: inout PeerContext
     ) {
         guard case .serving(let epoch) = phase, server != leader,
-            watch?.own.silence ?? 0 > 0 || comparison?.isLeaderSlow == true,
+            watch?.own.silence ?? 0 > 0 || watch?.boundUntil != nil
+                || comparison?.isLeaderSlow == true,
             context.everyVoter.contains(server)
         else { return }
         if notification.state == .looking {
@@ -134,7 +144,7 @@ extension Learner {
         let looking = Set(watch.witnesses.filter { $0.value == .max }.keys)
         // A voter that is cut off looks all the time. One late heartbeat here must not count with it.
         let isOverdue =
-            doubtsLeader(context) || comparison?.isLeaderSlow == true
+            doubtsLeader(context) || watch.boundUntil != nil || comparison?.isLeaderSlow == true
             || Mutant.lateHeartbeatElects.isOn
         if isOverdue, context.isQuorum(looking.union([context.settings.myID])) {
             leaderIsGone = true

@@ -1,3 +1,4 @@
+import AviaryMutants
 import AviaryRecords
 
 // The leader times the answers to its heartbeats. A link is slow if most answers take much longer than
@@ -90,6 +91,7 @@ extension Leader {
             if link.isSlow || wasSlow {
                 let isUnheard =
                     context.now - learner.lastHeard >= 3 * context.settings.leaderTimeout
+                    && !Mutant.unheardFollowerStays.isOn
                 verdicts.append((learner.link, link.isSlow ? link.delay : 0, isUnheard))
             }
         }

@@ -8,6 +8,9 @@ struct Outage {
     /// Each further failure doubles it.
     fileprivate static let headStart: Int64 = 500
 
+    /// How long a server waits for the leader of the others, before it dials that leader again.
+    fileprivate static let redialDelay: Int64 = 150
+
     /// When the last role has ended.
     fileprivate(set) var leftAt: Int64 = 0
     /// When this server lost contact while all voters knew heartbeats; nil if it did not.
@@ -24,6 +27,9 @@ struct Outage {
     fileprivate var hasHeardVoter = false
     /// Since when the other voters are known to have a leader.
     fileprivate var othersServeSince: Int64?
+    /// That leader, and when to replace the link to it.
+    fileprivate var awaitedLeader: ServerID?
+    fileprivate(set) var redialAt: Int64?
 
     /// Handles the offer of a leader's epoch.
     ///
@@ -64,7 +70,11 @@ extension QuorumPeer {
     /// Handles a notification that the election has just counted.
     mutating func noteContact(with server: ServerID) {
         guard activity == .electing, context.everyVoter.contains(server) else { return }
-        if election.leaderOfOthers(context) != nil {
+        if let leader = election.leaderOfOthers(context) {
+            if context.outage.cutOffAt != nil, context.outage.awaitedLeader != leader {
+                context.outage.awaitedLeader = leader
+                context.outage.redialAt = context.now + Outage.redialDelay
+            }
             context.outage.othersServeSince = context.outage.othersServeSince ?? context.now
         } else if election.hearsQuorum(context) {
             context.outage.othersServeSince = nil
@@ -78,6 +88,18 @@ extension QuorumPeer {
         for voter in context.everyVoter where voter != server && voter != settings.myID {
             mesh.reconnect(voter, &context)
         }
+    }
+
+    /// Replaces the link to a leader that only the others hear.
+    ///
+    /// After an outage, TCP may repeat its vote only when this server has released its clients.
+    mutating func redialLeaderIfDue() {
+        guard let time = context.outage.redialAt, context.now >= time else { return }
+        context.outage.redialAt = nil
+        guard activity == .electing, election.decision == nil, !Mutant.stuckLinkKept.isOn,
+            let leader = election.leaderOfOthers(context)
+        else { return }
+        mesh.reconnect(leader, &context)
     }
 
     /// Whether clients should wait while this server has no leader.
@@ -102,7 +124,8 @@ extension QuorumPeer {
             if let since = outage.othersServeSince, !Mutant.cutOffServerHolds.isOn {
                 guard activity == .electing else { return .poor(since: since) }
                 return .hopeless(
-                    from: max(since, outage.leftAt) + max(400, settings.leaderTimeout),
+                    from: max(since, outage.leftAt) + Outage.redialDelay
+                        + max(400, settings.leaderTimeout),
                     reason: "this server cannot reach the leader of the others")
             }
             let reachable = Set(context.everyVoter).subtracting(election.unreachable)

@@ -102,6 +102,7 @@ extension Replica {
         renewDelayedSessions()
         continueTransfers()
         updateTreeLimit()
+        peer?.allowTime(forEphemerals: tree.ephemeralCount)
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         checkLeases()
         pollDigests()

@@ -240,16 +240,19 @@ package final class SimulatedNetwork {
     package var isImpaired: Bool { !blocked.isEmpty || !slow.isEmpty || !narrow.isEmpty }
 
     /// Ends all partitions and slow links, and sends the messages that were held back.
-    package func heal(now: Int64) {
+    ///
+    /// Between the hosts `late`, the held messages wait 0.9 s more, as for a retransmission by TCP.
+    package func heal(now: Int64, late: [Int] = []) {
         blocked = []
         slow = [:]
         narrow = []
         for number in connections.indices {
             guard let connection = connections[number] else { continue }
+            let isLate = late.contains(connection[0].host) && late.contains(connection[1].host)
             for side in 0...1 {
                 let held = connection[side].held
                 connection[side].held = []
-                for transit in held { depart(transit, now) }
+                for transit in held { depart(transit, isLate ? now + 900_000 : now) }
             }
         }
     }

@@ -9,7 +9,7 @@ import ServerCore
 final class Sickness {
     private enum Episode: CaseIterable {
         case leaderPauses, noNetwork, blipThenLeaderLost, largePacketsVanish, star
-        case slowLeader, slowNetwork, followerCutOff, linkReset, diskHangs
+        case slowLeader, slowNetwork, followerCutOff, followerUnheard, linkReset, diskHangs
         case moveUnderWrites, moveOffSlowDisk, flippedBit
     }
 
@@ -91,12 +91,7 @@ final class Sickness {
             defer { failover = 2 * second }
             return Bounds(wait: failover, sick: leader, sickWait: pause * 1000 + second)
         case .noNetwork:
-            let outage: Int64 = random.number(1000...5000)
-            impair(voters, voters, for: outage, network.block)
-            ensemble.healNetwork()
-            wait(milliseconds: 1500)
-            failover = 2 * second
-            return Bounds(wait: outage * 1000 + second)
+            return cutAllLinks(leader)
         case .blipThenLeaderLost:
             impair([follower], voters, for: random.number(600...2500), network.block)
             guard let leader = recover() else { return Bounds(wait: 0) }
@@ -124,6 +119,12 @@ final class Sickness {
             return Bounds(
                 wait: second / 2, sick: follower, sickWait: 3 * failover, releases: true,
                 elects: false)
+        case .followerUnheard:
+            network.block(from: follower, to: leader)
+            wait(milliseconds: 5500)
+            return Bounds(
+                wait: second / 2, sick: follower, sickWait: 4 * second, releases: true,
+                elects: false)
         case .linkReset:
             resetLink(of: follower)
             return Bounds(wait: second, elects: false)
@@ -145,6 +146,19 @@ final class Sickness {
         // Short sessions expire meanwhile.
         wait(milliseconds: 5000)
         for writer in writers { writer.forget() }
+    }
+
+    private func cutAllLinks(_ leader: Int) -> Bounds {
+        let isLate = random.chance(1, in: 2)
+        // The followers have just left their leader then, and trust their links to each other.
+        let outage: Int64 = random.number(isLate ? 1300...1600 : 1000...5000)
+        let late = isLate ? Array(voters.filter { $0 != leader }.suffix(2)) : []
+        impair(voters, voters, for: outage, ensemble.network.block)
+        ensemble.impairedUntil = ensemble.now + 2 * Sickness.second
+        ensemble.network.heal(now: ensemble.now, late: late)
+        wait(milliseconds: 2500)
+        failover = 2 * Sickness.second
+        return Bounds(wait: outage * 1000 + (isLate ? 2 : 1) * Sickness.second)
     }
 
     private func narrowLinks(of leader: Int) -> Bounds {
@@ -174,10 +188,15 @@ final class Sickness {
         let slow = ensemble.servers[isDiskSlow ? leader : follower]
         slow.syncTime = isDiskSlow ? 2_000_000...2_000_000 : 100_000...110_000
         wait(milliseconds: isDiskSlow ? 1500 : 500)
+        let version = ensemble.servers[follower].newestInForce
         writers[leader].askForHandOver(to: ensemble.servers[follower].id)
         wait(milliseconds: 2000)
         slow.syncTime = 100...1000
         if ensemble.leaders != [follower] { ensemble.fail("S22: the successor does not lead") }
+        // A simulated server saves its configuration in no time, but a real one stops all writes.
+        if isDiskSlow, ensemble.servers[follower].newestInForce != version {
+            ensemble.fail("S22: a hand-over writes to the slow disk")
+        }
         return Bounds(
             wait: Sickness.second, sick: leader, sickWait: 2 * Sickness.second, releases: true)
     }
