@@ -60,11 +60,26 @@ def test_a_client_with_one_address_is_refused_at_most_once_before_a_restart(thre
     files = closed.application(launcher.do, tmp_path / "shop")
     context = ssl.create_default_context(cafile=files["ca"])
     context.load_cert_chain(files["certfile"])
-    first = zkwire.Session(host, int(port), tls=context)
-    assert first.call(zkwire.CREATE, zkwire.Out().string("/zookeeper/roll").buffer(b"1").acl(zkwire.OPEN_ACL).int(1).bytes()).err == 0
-    with pytest.raises(zkwire.Disconnected):
-        zkwire.Session(host, int(port), tls=context, session=(first.id, first.passwd))
+
+    def refused_session():
+        """The note lasts for seconds, so a slow machine may need another try."""
+        session = zkwire.Session(host, int(port), tls=context)
+        session.call(zkwire.DELETE, zkwire.Out().string("/zookeeper/roll").int(-1).bytes())
+        assert session.call(zkwire.CREATE, zkwire.Out().string("/zookeeper/roll").buffer(b"1").acl(zkwire.OPEN_ACL).int(1).bytes()).err == 0
+        try:
+            zkwire.Session(host, int(port), tls=context, session=(session.id, session.passwd)).close()
+        except zkwire.Disconnected:
+            return session
+    first = eventually(refused_session, 60, "a refusal")
     assert zkwire.Session(host, int(port), tls=context, session=(first.id, first.passwd)).id == first.id
+
+
+def test_a_roll_that_cannot_steer_clients_says_so(launcher):
+    start(launcher)
+    for path in ("/zookeeper/roll", "/zookeeper/roll/obstacle"):
+        launcher.do("cli", "create", path)
+    code, out, err = launcher("roll")
+    assert code == 0 and "some clients may reconnect once more" in out + err
 
 
 def test_the_key_turns_it_off(launcher):

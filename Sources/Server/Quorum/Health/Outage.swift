@@ -71,7 +71,9 @@ extension QuorumPeer {
     mutating func noteContact(with server: ServerID) {
         guard activity == .electing, context.everyVoter.contains(server) else { return }
         if let leader = election.leaderOfOthers(context) {
-            if context.outage.cutOffAt != nil, context.outage.awaitedLeader != leader {
+            // A server can leave on the word of the others, before it has noticed the outage itself.
+            let isUrgent = context.outage.cutOffAt != nil || context.heldEpoch != nil
+            if isUrgent, context.outage.awaitedLeader != leader {
                 context.outage.awaitedLeader = leader
                 context.outage.redialAt = context.now + Outage.redialDelay
             }
