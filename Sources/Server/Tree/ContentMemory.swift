@@ -1,198 +1,165 @@
 // The memory of the paths and data of znodes.
 //
-// They stay for long. The system's allocator would place them between buffers that are needed for a
-// moment, and later keep the gaps: in a large tree, a sixth of its memory. So they have pages of
-// their own, and each page has blocks of one size. A page without blocks goes back to the system.
-
-import CAllocator
+// With an ordinary allocator, one live block keeps its whole page, so deletes would free little.
+// Here the blocks of one size lie in a row without gaps: the last block moves into the place of a
+// freed one. So the memory follows the live contents, in whatever order they come and go.
 
 /// Blocks of memory for the contents of znodes.
 ///
 /// Only the tree's owner may use it, like the slab.
 @safe
 struct ContentMemory: ~Copyable {
-    /// The beginning of a page, before its blocks.
+    /// The blocks of one size; each begins with the index of its znode.
     @safe
-    private struct Page {
-        /// The blocks that were used and are free; each begins with the address of the next.
-        var free: UnsafeMutableRawPointer?
-        /// The neighbours in the list of pages with room.
-        var next: UnsafeMutablePointer<Page>?
-        var previous: UnsafeMutablePointer<Page>?
-        var blockSize: Int32
-        var liveCount: Int32 = 0
-        /// The offset of the first block that was never used.
-        var unused = Int32(ContentMemory.headerSize)
-
-        init(blockSize: Int) {
-            unsafe (free, next, previous) = (nil, nil, nil)
-            self.blockSize = Int32(blockSize)
-        }
-
-        /// Whether another block fits.
-        var hasRoom: Bool {
-            unsafe free != nil || Int(unused) + Int(blockSize) <= ContentMemory.pageSize
-        }
-    }
-
-    @safe
-    private struct State {
-        /// The pages with room, by the class of their blocks.
-        var withRoom: UnsafeMutablePointer<UnsafeMutablePointer<Page>?>
-        /// Pages without blocks.
-        var empty: [UnsafeMutableRawPointer] = unsafe []
-        /// All memory from the system.
-        var regions: [UnsafeMutableRawPointer] = unsafe []
-        /// The bytes of large blocks that the system's allocator has got back, and may keep.
+    private struct Row {
+        var chunks: [UnsafeMutableRawPointer] = unsafe []
+        /// The size of each chunk: a multiple of the size of the blocks.
+        var chunkSize = 0
+        /// The end of the last block: the number of its chunk, and the offset in it.
+        var chunk = 0, offset = 0
+        /// The bytes after the last block that are still resident.
         var idleSize = 0
     }
 
-    /// The number of block sizes.
-    private static let classCount = 79
-    /// Larger contents come from the system's allocator.
-    static let blockSizeMax = 1024
-    private static let headerSize = 64
-    /// A page begins at a multiple of its size, so that the address of a block leads to it.
-    private static let pageSize = 1 << 14
-    /// Smaller than a huge page, which would be resident as a whole from the first touch.
-    private static let regionSize = 1 << 20
+    /// The number of block sizes, up to 4 GiB.
+    private static let classCount = 63 + 24 * 16
+    private static let ownerSize = MemoryLayout<ZnodeIndex>.size
+    private static let chunkSizeMin = 1 << 20
+    /// So many freed bytes stay resident, because the next blocks may come soon.
+    private static let idleSizeMax = 2 << 20
 
-    private let state: UnsafeMutablePointer<State>
+    private let rows: UnsafeMutablePointer<Row>
+    /// The sum over all rows.
+    private let idleSize: UnsafeMutablePointer<Int>
 
     init() {
-        let classes = ContentMemory.classCount
-        unsafe state = .allocate(capacity: 1)
-        let lists = UnsafeMutablePointer<UnsafeMutablePointer<Page>?>.allocate(capacity: classes)
-        unsafe lists.initialize(repeating: nil, count: classes)
-        unsafe state.initialize(to: State(withRoom: lists))
+        unsafe rows = .allocate(capacity: Self.classCount)
+        unsafe rows.initialize(repeating: Row(), count: Self.classCount)
+        unsafe idleSize = .allocate(capacity: 1)
+        unsafe idleSize.initialize(to: 0)
     }
 
     deinit {
         removeAll()
-        unsafe state.pointee.withRoom.deallocate()
-        unsafe state.deinitialize(count: 1)
-        unsafe state.deallocate()
+        unsafe rows.deinitialize(count: Self.classCount)
+        unsafe rows.deallocate()
+        unsafe idleSize.deallocate()
     }
 
-    /// Returns the class of a block for `byteCount` bytes.
+    /// Returns the class of a block for `byteCount` bytes of contents.
     ///
-    /// The sizes grow in steps of 4 bytes up to 256, of 32 up to 512 and of 64 up to 1024. With
-    /// more sizes, more pages would have few blocks after many changes.
+    /// The sizes grow in steps of 4 bytes up to 256, and then in 16 steps to each power of two.
     @inline(__always)
     static func sizeClass(_ byteCount: Int) -> Int {
-        if byteCount <= 256 { return max(0, (byteCount &+ 3) / 4 &- 2) }
-        return byteCount <= 512 ? (byteCount &+ 31) / 32 &+ 54 : (byteCount &+ 63) / 64 &+ 62
+        let last = byteCount &+ ownerSize &- 1
+        if last < 256 { return max(0, last &>> 2 &- 1) }
+        let shift = Int.bitWidth &- 5 &- last.leadingZeroBitCount
+        return 63 &+ (shift &- 5) &* 16 &+ last &>> shift
     }
 
     /// Returns the size of the blocks of a class.
+    @inline(__always)
     static func blockSize(_ sizeClass: Int) -> Int {
-        if sizeClass < 63 { return (sizeClass + 2) * 4 }
-        return sizeClass < 71 ? (sizeClass - 54) * 32 : (sizeClass - 62) * 64
+        if sizeClass < 63 { return (sizeClass &+ 2) &* 4 }
+        let step = sizeClass &- 63
+        return (17 &+ step & 15) &<< (4 &+ step &>> 4)
     }
 
-    /// Releases all blocks of up to `blockSizeMax` bytes.
+    /// The bytes of all blocks, and the freed ones that are still resident.
+    var heldSize: Int {
+        var sum = unsafe idleSize.pointee
+        for place in 0..<Self.classCount {
+            sum += unsafe rows[place].chunk * rows[place].chunkSize + rows[place].offset
+        }
+        return sum
+    }
+
+    /// Releases all blocks.
     func removeAll() {
-        while let region = unsafe state.pointee.regions.popLast() {
-            unsafe freeZeroedMemory(
-                region.assumingMemoryBound(to: UInt8.self), count: ContentMemory.regionSize)
+        for place in 0..<Self.classCount where unsafe rows[place].chunkSize > 0 {
+            unsafe releaseChunks(of: rows + place, keeping: 0)
+            unsafe rows[place] = Row()
         }
-        unsafe state.pointee.empty = []
-        for place in 0..<ContentMemory.classCount { unsafe state.pointee.withRoom[place] = nil }
+        unsafe idleSize.pointee = 0
     }
 
-    /// Returns memory for `byteCount` bytes.
+    /// Returns memory for `byteCount` bytes, which stays in its place until the next `free`.
     @unsafe
-    func allocate(byteCount: Int) -> UnsafeMutableRawPointer {
-        guard byteCount <= ContentMemory.blockSizeMax else {
-            unsafe state.pointee.idleSize = max(0, state.pointee.idleSize - byteCount)
-            return .allocate(byteCount: byteCount, alignment: 8)
+    func allocate(byteCount: Int, for owner: ZnodeIndex) -> UnsafeMutableRawPointer {
+        let sizeClass = Self.sizeClass(byteCount)
+        precondition(sizeClass < Self.classCount, "a znode of more than 4 GiB")
+        let size = Self.blockSize(sizeClass)
+        let row = unsafe rows + sizeClass
+        if unsafe row.pointee.offset == row.pointee.chunkSize { unsafe advance(row, size) }
+        let block = unsafe row.pointee.chunks[row.pointee.chunk] + row.pointee.offset
+        unsafe row.pointee.offset += size
+        if unsafe row.pointee.idleSize > 0 {
+            unsafe row.pointee.idleSize -= size
+            unsafe idleSize.pointee -= size
         }
-        let sizeClass = ContentMemory.sizeClass(byteCount)
-        let page = unsafe state.pointee.withRoom[sizeClass] ?? newPage(sizeClass)
-        let block: UnsafeMutableRawPointer
-        if let free = unsafe page.pointee.free {
-            unsafe block = free
-            unsafe page.pointee.free = free.loadUnaligned(as: UnsafeMutableRawPointer?.self)
-        } else {
-            unsafe block = UnsafeMutableRawPointer(page) + Int(page.pointee.unused)
-            unsafe page.pointee.unused += page.pointee.blockSize
-        }
-        unsafe page.pointee.liveCount += 1
-        if unsafe !page.pointee.hasRoom { unsafe unlink(page, sizeClass) }
-        return unsafe block
+        unsafe block.storeBytes(of: owner.rawValue, as: Int32.self)
+        return unsafe block + Self.ownerSize
     }
 
-    /// Frees memory that `allocate` has returned for the same `byteCount`.
+    /// Frees memory that `allocate` has returned for a `byteCount` of the same class.
+    ///
+    /// Returns the znode whose contents have moved to this address; nil if none have.
     @unsafe
-    func free(_ block: UnsafeMutableRawPointer, byteCount: Int) {
-        guard byteCount <= ContentMemory.blockSizeMax else {
-            unsafe state.pointee.idleSize += byteCount
-            return unsafe block.deallocate()
+    func free(_ contents: UnsafeMutableRawPointer, byteCount: Int) -> ZnodeIndex? {
+        let sizeClass = Self.sizeClass(byteCount)
+        let size = Self.blockSize(sizeClass)
+        let row = unsafe rows + sizeClass
+        if unsafe row.pointee.offset == 0 {
+            unsafe row.pointee.chunk -= 1
+            unsafe row.pointee.offset = row.pointee.chunkSize
         }
-        let sizeClass = ContentMemory.sizeClass(byteCount)
-        let offset = Int(bitPattern: block) & (ContentMemory.pageSize - 1)
-        let page = unsafe (block - offset).assumingMemoryBound(to: Page.self)
-        if unsafe !page.pointee.hasRoom { unsafe link(page, sizeClass) }
-        unsafe block.storeBytes(of: page.pointee.free, as: UnsafeMutableRawPointer?.self)
-        unsafe page.pointee.free = block
-        unsafe page.pointee.liveCount -= 1
-        // The last page with room stays, because the next block of this size may come soon.
-        guard unsafe page.pointee.liveCount == 0,
-            unsafe page.pointee.next != nil || page.pointee.previous != nil
-        else { return }
-        unsafe unlink(page, sizeClass)
-        unsafe forgetMemory(page, byteCount: ContentMemory.pageSize)
-        unsafe state.pointee.empty.append(UnsafeMutableRawPointer(page))
+        unsafe row.pointee.offset -= size
+        let last = unsafe row.pointee.chunks[row.pointee.chunk] + row.pointee.offset
+        let block = unsafe contents - Self.ownerSize
+        var moved: ZnodeIndex?
+        if unsafe block != last {
+            unsafe block.copyMemory(from: last, byteCount: size)
+            moved = ZnodeIndex(unsafe block.load(as: Int32.self))
+        }
+        unsafe row.pointee.idleSize += size
+        unsafe idleSize.pointee += size
+        if unsafe idleSize.pointee > Self.idleSizeMax { releaseIdle() }
+        return moved
     }
 
-    // MARK: Pages
+    // MARK: Chunks
 
+    /// Continues a row in its next chunk.
     @unsafe
-    private func newPage(_ sizeClass: Int) -> UnsafeMutablePointer<Page> {
-        if unsafe state.pointee.idleSize > 4 << 20 {
-            // Small znodes take the place of large ones, and cannot use their memory.
-            unsafe state.pointee.idleSize = 0
-            aviary_release_idle_memory()
-        }
-        if unsafe state.pointee.empty.isEmpty { addRegion() }
-        let place = unsafe state.pointee.empty.removeLast()
-        let page = unsafe place.bindMemory(to: Page.self, capacity: 1)
-        unsafe page.initialize(to: Page(blockSize: ContentMemory.blockSize(sizeClass)))
-        unsafe link(page, sizeClass)
-        return unsafe page
+    private func advance(_ row: UnsafeMutablePointer<Row>, _ blockSize: Int) {
+        let size = (Self.chunkSizeMin + blockSize - 1) / blockSize * blockSize
+        if unsafe row.pointee.chunkSize > 0 { unsafe row.pointee.chunk += 1 }
+        unsafe row.pointee.chunkSize = size
+        unsafe row.pointee.offset = 0
+        guard unsafe row.pointee.chunk == row.pointee.chunks.count else { return }
+        let chunk = unsafe UnsafeMutableRawPointer(zeroedMemory(of: UInt8.self, count: size))
+        unsafe avoidHugePages(chunk, byteCount: size)
+        unsafe row.pointee.chunks.append(chunk)
     }
 
-    private func addRegion() {
-        let size = ContentMemory.pageSize
-        let region = unsafe UnsafeMutableRawPointer(
-            zeroedMemory(of: UInt8.self, count: ContentMemory.regionSize))
-        unsafe state.pointee.regions.append(region)
-        let excess = Int(bitPattern: region) & (size - 1)
-        let first = excess == 0 ? 0 : size - excess
-        // The first page is taken first.
-        for page in (0..<(ContentMemory.regionSize - first) / size).reversed() {
-            unsafe state.pointee.empty.append(region + first + page * size)
+    /// Gives the system all pages after the last block of each row.
+    private func releaseIdle() {
+        for place in 0..<Self.classCount where unsafe rows[place].idleSize > 0 {
+            let row = unsafe rows + place
+            unsafe releaseChunks(of: row, keeping: row.pointee.chunk + 1)
+            unsafe forgetMemory(
+                row.pointee.chunks[row.pointee.chunk], from: row.pointee.offset,
+                byteCount: row.pointee.chunkSize)
+            unsafe row.pointee.idleSize = 0
         }
+        unsafe idleSize.pointee = 0
     }
 
     @unsafe
-    private func link(_ page: UnsafeMutablePointer<Page>, _ sizeClass: Int) {
-        let first = unsafe state.pointee.withRoom[sizeClass]
-        unsafe page.pointee.previous = nil
-        unsafe page.pointee.next = first
-        if let first = unsafe first { unsafe first.pointee.previous = page }
-        unsafe state.pointee.withRoom[sizeClass] = page
-    }
-
-    @unsafe
-    private func unlink(_ page: UnsafeMutablePointer<Page>, _ sizeClass: Int) {
-        let (next, previous) = unsafe (page.pointee.next, page.pointee.previous)
-        if let next = unsafe next { unsafe next.pointee.previous = previous }
-        if let previous = unsafe previous {
-            unsafe previous.pointee.next = next
-        } else {
-            unsafe state.pointee.withRoom[sizeClass] = next
+    private func releaseChunks(of row: UnsafeMutablePointer<Row>, keeping count: Int) {
+        while unsafe row.pointee.chunks.count > count {
+            let chunk = unsafe row.pointee.chunks.removeLast().assumingMemoryBound(to: UInt8.self)
+            unsafe freeZeroedMemory(chunk, count: row.pointee.chunkSize)
         }
-        unsafe (page.pointee.next, page.pointee.previous) = (nil, nil)
     }
 }

@@ -106,13 +106,16 @@ package final class DataTree {
     /// The bytes that the end of its session needs for an ephemeral znode.
     package static let ephemeralOverhead = 1024
 
+    /// The bytes that stay of a deleted znode for the next one: its record, and its place in the path table.
+    package static let recordSize = 120
+
+    /// The largest number of znodes since the tree was loaded.
+    package var recordCount: Int { Int(slab.recordCount) }
+
     /// The approximate bytes that the tree needs.
-    ///
-    /// The record of a deleted znode and its place in the path table stay, for the next znode.
     package var memorySize: Int {
-        let freeCount = Int(slab.recordCount) - slab.count
-        return contentSize + slab.count * Self.znodeOverhead + freeCount * 120 + ephemeralCount
-            * Self.ephemeralOverhead + acls.memorySize
+        contentSize + slab.count * Self.znodeOverhead + (recordCount - slab.count) * Self.recordSize
+            + ephemeralCount * Self.ephemeralOverhead + acls.memorySize
     }
 }
 

@@ -41,17 +41,25 @@ func freeZeroedMemory<Element>(_ memory: UnsafeMutablePointer<Element>, count: I
     }
 }
 
-/// Gives pages of `zeroedMemory` back to the system.
+/// Gives the end of `byteCount` mapped bytes back to the system: all pages from `offset` on.
 ///
-/// Their content is lost. They are resident again when they are touched. The system only takes back
-/// whole pages of its own, so smaller parts stay.
+/// Their content is lost. They are resident again when they are touched.
 @unsafe
-func forgetMemory(_ memory: UnsafeMutableRawPointer, byteCount: Int) {
-    guard (Int(bitPattern: memory) | byteCount) & (systemPageSize - 1) == 0 else { return }
+func forgetMemory(_ memory: UnsafeMutableRawPointer, from offset: Int, byteCount: Int) {
+    let start = (offset + systemPageSize - 1) / systemPageSize * systemPageSize
+    guard start < byteCount else { return }
     #if canImport(Darwin)
-        _ = unsafe madvise(memory, byteCount, MADV_FREE)
+        _ = unsafe madvise(memory + start, byteCount - start, MADV_FREE)
     #else
-        _ = unsafe madvise(memory, byteCount, MADV_DONTNEED)
+        _ = unsafe madvise(memory + start, byteCount - start, MADV_DONTNEED)
+    #endif
+}
+
+/// Keeps mapped memory out of huge pages, which would make its unused parts resident.
+@unsafe
+func avoidHugePages(_ memory: UnsafeMutableRawPointer, byteCount: Int) {
+    #if !canImport(Darwin)
+        _ = unsafe madvise(memory, byteCount, MADV_NOHUGEPAGE)
     #endif
 }
 

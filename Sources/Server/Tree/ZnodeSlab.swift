@@ -84,24 +84,13 @@ struct ZnodeSlab: ~Copyable {
         unsafe state.initialize(to: State())
     }
 
-    deinit {
-        freeLargeBlocks()
-        unsafe state.deallocate()
-    }
+    deinit { unsafe state.deallocate() }
 
-    /// Frees the contents that have no place in `contents`.
-    private func freeLargeBlocks() {
-        for raw in 0..<records.count {
-            let record = unsafe records.address(raw)
-            if unsafe record.pointee.blockSize > ContentMemory.blockSizeMax {
-                unsafe freeBlock(of: record)
-            }
-        }
-    }
+    /// The bytes that the paths and data hold.
+    var heldContentSize: Int { contents.heldSize }
 
     /// Removes all znodes.
     func removeAll() {
-        freeLargeBlocks()
         contents.removeAll()
         records.removeAll()
         unsafe state.pointee = State()
@@ -138,7 +127,8 @@ struct ZnodeSlab: ~Copyable {
         let record = unsafe address(index)
         let dataCount = data?.byteCount ?? 0
         let block = unsafe contents.allocate(
-            byteCount: path.byteCount + dataCount + Znode.placeSize(owner: stat.ephemeralOwner))
+            byteCount: path.byteCount + dataCount + Znode.placeSize(owner: stat.ephemeralOwner),
+            for: index)
         unsafe copy(path, to: block)
         if let data { unsafe copy(data, to: block + path.byteCount) }
         unsafe record.initialize(to: Znode())
@@ -170,8 +160,10 @@ struct ZnodeSlab: ~Copyable {
 
     @unsafe
     private func freeBlock(of record: UnsafeMutablePointer<Znode>) {
-        guard let block = unsafe record.pointee.block else { return }
-        unsafe contents.free(block, byteCount: record.pointee.blockSize)
+        guard let block = unsafe record.pointee.block,
+            let moved = unsafe contents.free(block, byteCount: record.pointee.blockSize)
+        else { return }
+        unsafe address(moved).pointee.block = block
     }
 
     /// Replaces the stat of a znode, except for its owner.
@@ -210,13 +202,14 @@ struct ZnodeSlab: ~Copyable {
         guard let old = unsafe record.pointee.block else { return }
         let pathCount = Int(unsafe record.pointee.pathLength)
         let newCount = data?.byteCount ?? 0
-        let oldCount = unsafe record.pointee.dataCount
+        let oldSize = unsafe record.pointee.blockSize
+        let newSize = unsafe oldSize + newCount - record.pointee.dataCount
         let place = ownedPlace(of: index)
-        if newCount != oldCount {
-            let placeSize = unsafe Znode.placeSize(owner: record.pointee.stat.ephemeralOwner)
-            let block = unsafe contents.allocate(byteCount: pathCount + newCount + placeSize)
+        if newSize != oldSize, ContentMemory.sizeClass(newSize) != ContentMemory.sizeClass(oldSize)
+        {
+            let block = unsafe contents.allocate(byteCount: newSize, for: index)
             unsafe block.copyMemory(from: old, byteCount: pathCount)
-            unsafe contents.free(old, byteCount: record.pointee.blockSize)
+            unsafe freeBlock(of: record)
             unsafe record.pointee.block = block
             if let data { unsafe copy(data, to: block + pathCount) }
         } else if let data {

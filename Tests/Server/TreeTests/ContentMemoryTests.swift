@@ -80,5 +80,29 @@ func `contents stay the same while others come and go`(seed: UInt64) {
 
 @Test func `a znode takes 104 bytes and its contents`() {
     #expect(MemoryLayout<Znode>.stride == 104)
-    #expect((8...256).allSatisfy { ContentMemory.blockSize(ContentMemory.sizeClass($0)) < $0 + 4 })
+    for size in Array(4...5000) + [65_532, 65_533, 1 << 20, Int(Int32.max)] {
+        let spare = ContentMemory.blockSize(ContentMemory.sizeClass(size)) - 4 - size
+        #expect(spare >= 0 && spare < (size <= 252 ? 4 : size / 16 + 1), "\(size)")
+    }
+}
+
+@Test func `scattered deletes free their memory for other sizes`() {
+    let slab = ZnodeSlab()
+    var kept: [(index: ZnodeIndex, data: [UInt8])] = []
+    for size in [900, 2000, 9000, 300_000, 1_100_000] {
+        var all: [(index: ZnodeIndex, data: [UInt8])] = []
+        for number in 0..<6_000_000 / size {
+            let data = [UInt8](repeating: UInt8(number % 251 + 1), count: size)
+            if let index = slab.allocate(path: RawSpan(), data: data.rawSpan) {
+                all.append((index, data))
+            }
+        }
+        for (number, each) in all.enumerated() {
+            if number % 5 == 4 { kept.append(each) } else { slab.free(each.index) }
+        }
+        let (held, live) = (slab.heldContentSize, kept.reduce(0) { $0 + $1.data.count })
+        #expect(held <= live + live / 15 + (2 << 20))
+    }
+    let areWhole = kept.allSatisfy { slab.copyData(of: $0.index) == $0.data }
+    #expect(areWhole)
 }
