@@ -72,6 +72,7 @@ package enum SystemdUnits {
             Description=ZooKeeper server \(server.id) of \(spec.name.replacing("%", with: "%%"))
             After=network-online.target
             Wants=network-online.target
+            \(SystemdText.mounts(for: sandbox.written + sandbox.read))
 
             [Service]
             ExecStart=\(SystemdText.quoted(options.binary)) entrypoint

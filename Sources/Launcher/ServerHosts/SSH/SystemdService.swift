@@ -1,5 +1,6 @@
 // A server that systemd runs, on a host that has systemd. It starts again after a reboot.
 
+internal import Configuration
 package import Messages
 internal import Storage
 import SystemCalls
@@ -86,6 +87,13 @@ package struct SystemdService {
         return bytes.map { String(decoding: $0, as: UTF8.self) }
     }
 
+    /// The folders that the server's zoo.cfg names.
+    private var dataFolders: [String] {
+        let bytes = (try? AtomicFile.read(path + "/zoo.cfg", in: POSIXFileSystem())) ?? []
+        let file = PropertiesFile(String(decoding: bytes, as: UTF8.self))
+        return ["dataDir", "dataLogDir"].compactMap { file[$0]?.value }
+    }
+
     /// Whether there is a unit with this name that the launcher has written.
     var isInstalled: Bool { installed?.hasPrefix(SystemdService.mark) ?? false }
 
@@ -121,6 +129,7 @@ package struct SystemdService {
             Description=ZooKeeper server \(id) in \(path.replacing("%", with: "%%"))
             After=network-online.target
             Wants=network-online.target
+            \(SystemdText.mounts(for: [path] + dataFolders))
 
             [Service]
             ExecStart=\(asUser ? restricted : plain)
