@@ -143,7 +143,9 @@ extension ZooKeeperClient {
             case .delete: results.append(.success(.deleted))
             case .setData: results.append(.success(.dataSet(try Stat(from: &reader))))
             case .check: results.append(.success(.checked))
-            case .error: results.append(.failure(ErrorCode(rawValue: try reader.readInt32())))
+            case .error:
+                let code = ErrorCode(rawValue: try reader.readInt32())
+                results.append(.failure(code == .noRoom ? .quotaExceeded : code))
             default: throw .invalidValue
             }
         }

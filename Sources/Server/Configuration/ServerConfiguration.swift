@@ -178,6 +178,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var keepsConnections = true
     /// Whether a server replaces a tree that differs from the majority's (`aviary.repairTree`).
     package var repairsTree = true
+    /// Whether refusals that Apache ZooKeeper lacks have the codes -125 and -124 (`aviary.newerErrorCodes`).
+    package var sendsNewerErrorCodes = false
     /// The availability zone of this server, for ClickHouse (`aviary.zone`).
     package var zone: String?
     /// The client addresses for watchers of `/zookeeper/config` (`aviary.advertiseAddresses`).

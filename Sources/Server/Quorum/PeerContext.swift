@@ -40,6 +40,8 @@ struct PeerContext {
     var signReaders: Set<ServerID> = []
     /// The memory limits that learners have told this server, also if they are down now.
     var memoryLimits: [ServerID: Int] = [:]
+    /// This server's own memory; nil until the driver has measured it.
+    var memory: MemoryReport?
     var silences = SilenceHistory()
     var lostLeader: LostLeader?
     /// What the last leader has said with UPTODATE: see `QuorumSettings.resolvesExtendedWrites`.

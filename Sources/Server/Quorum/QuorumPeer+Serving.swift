@@ -29,15 +29,6 @@ extension QuorumPeer {
         mutating get { leader?.nextZxid ?? .zero }
     }
 
-    /// The smallest memory limit of the other voters; nil if none is known.
-    package var smallestMemoryLimit: Int? {
-        mutating get {
-            context.memoryLimits.lazy.filter { [members = context.committed] in
-                members.isVoter($0.key)
-            }.map(\.value).min()
-        }
-    }
-
     /// Returns the learner on a link; nil if it has gone.
     ///
     /// It is `mutating` for the same reason as `nextDeadline`.

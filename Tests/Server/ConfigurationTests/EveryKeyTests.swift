@@ -65,7 +65,7 @@ private let effective = [
     "aviary.ioThreads=2", "aviary.keeperExtensions=false", "aviary.zone=a",
     "aviary.recordClients=false", "aviary.slowRequestMs=1", "aviary.advertiseAddresses=never",
     "aviary.foundingId=true", "aviary.verifyPeers=false", "aviary.keepConnections=false",
-    "aviary.repairTree=false",
+    "aviary.repairTree=false", "aviary.newerErrorCodes=true",
     "aviary.memoryLimitMb=512",
     "aviary.leaderTimeoutMs=99",
     "aviary.otlpEndpoint=http://h:4318",

@@ -36,8 +36,8 @@ struct FullTreeTests {
     }
 
     @Test func `growth is refused until znodes are deleted`() throws {
-        #expect(try client.create("/new", data).error == .quotaExceeded)
-        #expect(try client.setData("/app", data).error == .quotaExceeded)
+        #expect(try client.create("/new", data).error == .noRoom)
+        #expect(try client.setData("/app", data).error == .noRoom)
         #expect(try client.delete("/old").error == .ok)
         #expect(try client.create("/new", Array(data.prefix(9000))).error == .ok)
     }
@@ -56,14 +56,39 @@ struct FullTreeTests {
         #expect(server.replica.preparation.pending.growth == 0)
     }
 
+    @Test func `the deletes of a multi do not free their records`() throws {
+        try client.delete("/old")
+        let paths = (0..<50).map { Path(Array("/\($0)".utf8)) }
+        for path in paths { #expect(try client.create(path).error == .ok) }
+        let create = CreateRequest(
+            path: "/new", data: Array(data.prefix(7000)), acl: ACL.open, flags: 0)
+        var operations: [(OpCode, (inout JuteWriter) -> Void)] = [
+            (.create, { create.write(to: &$0) })
+        ]
+        for path in paths {
+            operations.append((.delete, { DeleteRequest(path: path, version: -1).write(to: &$0) }))
+        }
+        _ = try client.several(.multi, operations)
+        #expect(try !client.has("/new"))
+    }
+
+    @Test func `a higher limit ends the refusals`() throws {
+        var settings = server.replica.settings
+        settings.memory = MemoryBudget(limit: 16 << 20)
+        server.replica.reload(settings, server.replica.now)
+        server.replica.measuredMemory(free: nil, server.replica.now)
+        #expect(try client.create("/new", data).error == .ok)
+    }
+
     @Test func `locks have a reserve with an end`() throws {
-        #expect(try client.create("/large", data, flags: 1).error == .quotaExceeded)
+        #expect(try client.create("/large", data, flags: 1).error == .noRoom)
         #expect(try client.create("/lock", flags: 4, type: .createContainer).error == .ok)
         let errors = try (0..<300).map { _ in try client.create("/lock/", flags: 3).error }
-        #expect(errors[150] == .ok && errors.last == .quotaExceeded)
+        #expect(errors[150] == .ok && errors.last == .noRoom)
         #expect(try client.create("/zookeeper/quota/app").error == .ok)
         let room = server.replica.preparation.room
-        let next = TreeRoom(room.budget, treeSize: server.replica.tree.memorySize)
+        var next = TreeRoom()
+        next.update([ServerID(1): MemoryReport(limit: 8 << 20)], server.replica.tree)
         #expect(next.sizeMaxWithReserve == room.sizeMaxWithReserve)
     }
 

@@ -55,6 +55,11 @@ public struct QuorumPacket: Equatable, Sendable {
         package static let delay = Kind(100)
         /// The leader resigns, and names its successor as in COMMITANDACTIVATE.
         package static let resignation = Kind(101)
+
+        /// The leader asks a follower for its `MemoryReport`, and the follower answers.
+        ///
+        /// Apache ZooKeeper is not asked, and earlier releases ignore the question.
+        package static let memory = Kind(102)
     }
 
     /// The type of the packet.

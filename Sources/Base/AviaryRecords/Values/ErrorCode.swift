@@ -12,6 +12,11 @@ public struct ErrorCode: Error, RawRepresentable, Hashable, Sendable {
 
     /// The request has succeeded.
     public static let ok = ErrorCode(0)
+    /// The tree or a quota has no room for the write.
+    ///
+    /// Some clients crash on `quotaExceeded`. All know this code, SystemError. Apache ZooKeeper
+    /// never sends it, so our own client can report it as `quotaExceeded`.
+    package static let noRoom = ErrorCode(-1)
     /// The operation was not performed, because an earlier one in the same multi has failed.
     public static let runtimeInconsistency = ErrorCode(-2)
     /// The connection was lost before the reply arrived.

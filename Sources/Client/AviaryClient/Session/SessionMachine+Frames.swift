@@ -160,7 +160,7 @@ extension SessionMachine {
     ) {
         if header.zxid > lastZxid { lastZxid = header.zxid }
         if let watch = request.watch { watches.left(watch, error: header.error) }
-        let reply = SessionReply(error: header.error, zxid: header.zxid, body: body)
+        let reply = SessionReply(error: header.preciseError, zxid: header.zxid, body: body)
         if request.type == .closeSession { end(.closed, &effects) }
         guard !request.isWithdrawn else {
             if let watch = request.watch { endWatch(watch, now: lastReceived, &effects) }
@@ -196,5 +196,14 @@ extension SessionMachine {
             credentials[place].waiter = nil
             effects.append(.completed(waiter, SessionReply(error: .ok)))
         }
+    }
+}
+
+extension ReplyHeader {
+    /// The error, where Aviary sends an older code in place of one that some clients do not survive.
+    fileprivate var preciseError: ErrorCode {
+        if error == .noRoom { return .quotaExceeded }
+        // The refusal of an ACL has the server's zxid.
+        return error == .noAuth && zxid == .zero ? .sessionClosedRequireAuth : error
     }
 }

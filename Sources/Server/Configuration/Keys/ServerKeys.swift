@@ -33,6 +33,7 @@ extension ConfigurationKey {
         .flag("aviary.foundingId", \.keepsFounding),
         .flag("aviary.keepConnections", \.keepsConnections),
         .flag("aviary.repairTree", \.repairsTree),
+        .flag("aviary.newerErrorCodes", \.sendsNewerErrorCodes),
         .flag("aviary.verifyPeers", \.verifiesPeers),
     ]
 

@@ -36,7 +36,8 @@ struct History {
     /// The epoch of the last transaction when the history was read.
     private let loadedEpoch: Epoch
     private let countMax: Int
-    private let sizeMax: Int
+    /// The most bytes of `recent`.
+    var sizeMax: Int
 
     init(_ history: QuorumHistory, settings: QuorumSettings) {
         self.init(

@@ -44,6 +44,10 @@ extension Leader {
         switch packet.kind {
         case .ping:
             receivedPing(packet, at: index, &context)
+        case .memory:
+            guard let report = MemoryReport(data: packet.data) else { return }
+            learners[index].memory = report
+            context.memoryLimits[learners[index].server] = report.limit
         case .revalidate:
             receivedRevalidate(packet, at: index, &context)
         case .request:

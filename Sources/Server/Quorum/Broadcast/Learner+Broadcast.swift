@@ -35,6 +35,9 @@ extension Learner {
             }
         case .revalidate:
             receivedRevalidation(packet, &context)
+        case .memory:
+            guard let link, let report = context.memory else { break }
+            context.effects.send(link, QuorumPacket(.memory, zxid: .zero, data: report.data))
         case .delay:
             receivedDelay(packet, &context)
         case .resignation:

@@ -61,6 +61,9 @@ struct LearnerConnection {
     var answeredRound: Int64 = 0
     /// Whether the learner has announced long work, in which it may be silent.
     var isBusy = false
+    /// The learner's last report on this link, and when the leader asks for the next one.
+    var memory: MemoryReport?
+    var memoryDue = Int64.min
     private var lag = AcknowledgementLag()
     var figures: LearnerFigures
 

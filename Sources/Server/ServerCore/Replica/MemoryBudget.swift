@@ -6,7 +6,13 @@ package struct MemoryBudget: Equatable, Sendable {
     /// The limit; nil if there is none.
     package let limit: Int?
 
-    package init(limit: Int?) { self.limit = limit }
+    /// What the buffers go by: the limit, or a lower size from which the kernel throttles the server.
+    package let size: Int?
+
+    package init(limit: Int?, throttle: Int? = nil) {
+        self.limit = limit
+        self.size = throttle.map { min($0, limit ?? .max) } ?? limit
+    }
 
     /// The most for the tree, which leaves a quarter for buffers and connections.
     package var tree: Int? { limit.map { max($0 / 8, $0 - $0 / 4 - Self.baseSize) } }
@@ -24,7 +30,7 @@ package struct MemoryBudget: Equatable, Sendable {
     package var logQueue: Int { share(32, most: 128 << 20) }
 
     /// Returns what a tree leaves free; nil without a limit.
-    func spare(beside treeSize: Int) -> Int? { limit.map { max(0, $0 - Self.baseSize - treeSize) } }
+    func spare(beside treeSize: Int) -> Int? { size.map { max(0, $0 - Self.baseSize - treeSize) } }
 
     /// Returns the most that may wait for one learner.
     func backlog(beside treeSize: Int) -> Int {
@@ -32,5 +38,5 @@ package struct MemoryBudget: Equatable, Sendable {
     }
 
     /// Returns a fraction of the limit, but not more than `most`.
-    package func share(_ part: Int, most: Int) -> Int { min(most, (limit ?? .max) / part) }
+    package func share(_ part: Int, most: Int) -> Int { min(most, (size ?? .max) / part) }
 }

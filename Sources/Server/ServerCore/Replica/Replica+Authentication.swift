@@ -3,6 +3,7 @@ import AviaryJute
 import AviaryRecords
 import Configuration
 import Storage
+import Tree
 
 // Authentication of connections. `auth` and `sasl` requests are answered at once: their replies may
 // overtake the replies to earlier requests, and their zxid is 0.
@@ -133,10 +134,19 @@ extension Replica {
     func isAdmitted(
         _ xid: Xid, _ type: OpCode, _ reader: borrowing JuteReader, _ connection: Connection
     ) -> Bool {
-        if access.admits(connection.credentials), policyAdmits(type, reader, connection) {
-            return true
+        let hasLogin = access.admits(connection.credentials)
+        if hasLogin, policyAdmits(type, reader, connection) { return true }
+        // Some clients do not survive the newer code, and Apache ZooKeeper has no applications.
+        let isNewer = !hasLogin || settings.sendsNewerErrorCodes
+        let code: ErrorCode = isNewer ? .sessionClosedRequireAuth : .noAuth
+        let start = connection.output.beginReply(xid, zxid: .zero, code)
+        // The C client aborts if the reply to a multi has no results.
+        if type == .multi, !isNewer {
+            MultiReply.write([.error(code)], of: [.error(code)], to: &connection.output)
         }
-        refuse(xid, .sessionClosedRequireAuth, connection)
+        connection.output.endFrame(start)
+        output.mark(connection)
+        close(connection)
         return false
     }
 

@@ -102,6 +102,7 @@ extension Replica {
         renewDelayedSessions()
         continueTransfers()
         updateTreeLimit()
+        peer?.askForMemory(now: now.monotonicMilliseconds)
         peer?.allowTime(forEphemerals: tree.ephemeralCount)
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         checkLeases()

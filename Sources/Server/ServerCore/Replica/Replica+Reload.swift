@@ -21,7 +21,11 @@ extension Replica {
         {
             snapshots.adopt(new)
         }
-        if let quorum = new.quorum { peer?.change(leaderTimeout: quorum.leaderTimeout) }
+        if let quorum = new.quorum {
+            peer?.change(leaderTimeout: quorum.leaderTimeout)
+            peer?.adoptMemory(of: quorum)
+        }
+        if old.memory != new.memory { measuredRoom = MeasuredRoom() }
         let revoked = old.access.identities(revokedBy: new.access)
         for connection in clients.sorted
         where connection.credentials.contains(where: revoked.contains) {

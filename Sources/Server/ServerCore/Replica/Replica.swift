@@ -68,6 +68,7 @@ package final class Replica {
     /// The unsent bytes of the links that take no more now.
     var backlogs: [LinkID: Int] = [:]
     var growth = TreeGrowth()
+    var measuredRoom = MeasuredRoom()
     var reaper: Reaper
     var nonces: NonceGenerator
     var statistics = ServerStatistics()
@@ -135,6 +136,7 @@ package final class Replica {
             access: access, extendedTypesEnabled: settings.extendedTypesEnabled,
             reconfigEnabled: settings.reconfigEnabled)
         preparation.enforcesQuotas = settings.enforcesQuotas
+        preparation.noRoom = settings.sendsNewerErrorCodes ? .quotaExceeded : .noRoom
         preparation.severalAddressesEnabled = settings.quorum?.greetsWithAllAddresses ?? false
         preparation.bodySizeMax = settings.bodySizeMax
         self.preparation = preparation

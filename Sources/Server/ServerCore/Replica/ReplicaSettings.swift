@@ -131,6 +131,8 @@ package struct ReplicaSettings: Sendable {
 
     /// Whether this server replaces a tree that differs from the majority's (`aviary.repairTree`).
     package var repairsTree = true
+    /// Whether refusals that Apache ZooKeeper lacks have the codes -125 and -124 (`aviary.newerErrorCodes`).
+    package var sendsNewerErrorCodes = false
     /// Whether connections outlive a leader (`aviary.keepConnections`).
     var keepsConnections: Bool { quorum?.logsSessionMoves ?? false }
 

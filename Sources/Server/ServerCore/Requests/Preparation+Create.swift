@@ -40,7 +40,8 @@ extension Preparation {
         try requireRoom(for: body)
         // Curator creates the parents of its locks as empty containers.
         let isLock = mode.isEphemeral || request.type == .createContainer && dataCount < 64
-        try checkMemory(of: path, growth: path.bytes.count + dataCount, isLock: isLock, context)
+        try checkMemory(
+            of: path, growth: path.bytes.count + dataCount, kind: isLock ? .lock : .data, context)
         let owner = owner(of: request.type, mode, context.session)
         let stat = StatPersisted(
             czxid: context.zxid, mzxid: context.zxid, ctime: context.time, mtime: context.time,

@@ -44,7 +44,7 @@ extension Preparation {
             path: quota, isRefused: limit.isHard,
             text: "quota of \(quota): \(usage) \(unit), over the "
                 + "\(limit.isHard ? "hard" : "soft") limit of \(limit.value)")
-        if limit.isHard { throw .quotaExceeded }
+        if limit.isHard { throw enforcesQuotas ? .quotaExceeded : noRoom }
     }
 
     /// The limit that applies: the soft limit counts only if there is no hard limit.

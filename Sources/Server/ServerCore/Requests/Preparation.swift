@@ -25,6 +25,8 @@ struct Preparation {
     /// The last quota that was exceeded, until the replica has logged it.
     var exceededQuota: ExceededQuota?
     var room = TreeRoom()
+    /// The error for a full tree, and for the full quota of an application.
+    var noRoom = ErrorCode.noRoom
     /// The znode for which the last write was refused, until the replica has logged it.
     var pathWithoutRoom: Path?
 
@@ -163,7 +165,8 @@ struct Preparation {
         znode.stat.version = try next(znode.stat.version, expected: version)
         try checkMemory(
             of: path, growth: growth,
-            isLock: znode.isEphemeral && znode.dataCount <= TreeRoom.lockSizeMax, context)
+            kind: znode.isEphemeral && znode.dataCount <= TreeRoom.lockSizeMax ? .lock : .data,
+            context)
         znode.stat.mzxid = context.zxid
         znode.stat.mtime = context.time
         znode.content = ContentDigest(path: path, data: data)
@@ -180,7 +183,7 @@ struct Preparation {
         try require(.admin, on: znode, context)
         znode.stat.aversion = try next(znode.stat.aversion, expected: version)
         // A new list needs memory.
-        try checkMemory(of: path, growth: 1, isACL: true, context)
+        try checkMemory(of: path, growth: 1, kind: .acl, context)
         znode.acl = fixed
         let body = TransactionBody.setACL(path, acl: fixed, version: znode.stat.aversion)
         try requireRoom(for: body)
@@ -261,10 +264,13 @@ struct Preparation {
                 bodies.append(.error(error))
             }
         }
-        if !failed, let first = firstWithoutRoom, pending.growth > growthBefore {
+        if !failed, let first = firstWithoutRoom,
+            pending.growth + TreeRoom.recordsLeft(by: bodies + removals.values.joined())
+                > growthBefore
+        {
             failed = true
             for place in first..<bodies.count {
-                bodies[place] = .error(place == first ? .quotaExceeded : .runtimeInconsistency)
+                bodies[place] = .error(place == first ? noRoom : .runtimeInconsistency)
             }
         } else {
             pathWithoutRoom = nil

@@ -9,12 +9,51 @@ extension Replica {
     private static let memoryAdvice =
         "Delete znodes, or raise the memory limit of all servers (aviary.memoryLimitMb, or that of their containers)"
 
-    /// Takes this server's limit, or as a leader that of the smallest voter.
+    private var ownMemory: MemoryReport {
+        guard settings.limitsTree else { return MemoryReport(limit: nil) }
+        return MemoryReport(
+            limit: settings.memory.limit, treeSizeMax: measuredRoom.treeSizeMax,
+            recordCount: tree.recordCount)
+    }
+
+    /// Handles the driver's measurement of each second.
+    ///
+    /// `free`: the bytes that the process can still take, negative if it has too many; nil if not known.
+    package func measuredMemory(free: Int?, _ now: Moment) {
+        self.now = now
+        if let free {
+            measuredRoom.add(free: free, treeSize: tree.memorySize)
+        } else {
+            measuredRoom = MeasuredRoom()
+        }
+        let report = ownMemory
+        peer?.measured(report)
+        updateTreeLimit()
+    }
+
+    /// Takes this server's room, or as a leader the least of all voters.
     func updateTreeLimit() {
-        var limit = settings.limitsTree ? settings.memory.limit : nil
-        if isPrimary, let other = peer?.smallestMemoryLimit { limit = min(limit ?? .max, other) }
-        guard limit != preparation.room.budget.limit else { return }
-        preparation.room = TreeRoom(MemoryBudget(limit: limit), treeSize: tree.memorySize)
+        var voters = isPrimary ? peer?.memoryReports ?? [:] : [:]
+        let own = ownMemory
+        if own.limit != nil || own.treeSizeMax != nil { voters[settings.server] = own }
+        guard !voters.isEmpty || preparation.room.sizeMax != .max else { return }
+        preparation.room.update(voters, tree)
+    }
+
+    /// Sentences about memory that deletes cannot free; empty if there is little of it.
+    private var otherMemoryCauses: String {
+        let room = preparation.room
+        var text = ""
+        if let server = room.shortServer {
+            text +=
+                ". \(role == .standalone ? "The server" : "Server \(server)") has little free memory: "
+                + "connections, watches and other programs take it too"
+        }
+        if room.idleSize > max(room.sizeMax, tree.memorySize) / 16 {
+            text +=
+                ". Deleted znodes still take room, which a restart of each server frees: aviary roll"
+        }
+        return text
     }
 
     /// Handles an applied transaction.
@@ -33,7 +72,10 @@ extension Replica {
     func noteNoRoom(for path: Path) {
         growth.refusals = (growth.refusals.count + 1, now.monotonicMilliseconds)
         growth.add(path)
-        logMemory("full", "Writes that add data get the error QuotaExceeded")
+        logMemory(
+            "full",
+            "Writes that add data get the error "
+                + (settings.sendsNewerErrorCodes ? "QuotaExceeded" : "SystemError"))
     }
 
     private var isNearlyFull: Bool { tree.memorySize > preparation.room.sizeMax / 5 * 4 }
@@ -42,7 +84,8 @@ extension Replica {
         let line = repeatedLines.line(
             "memory", from: state, now: now.monotonicMilliseconds,
             "The tree is \(state): it has \(tree.memorySize >> 20) of \(preparation.room.sizeMax >> 20) MiB, and "
-                + "\((growth.subtree ?? .root).inLog) grows. \(effect). \(Self.memoryAdvice)")
+                + "\((growth.subtree ?? .root).inLog) grows. \(effect). \(Self.memoryAdvice)"
+                + otherMemoryCauses)
         if let line { log(.warning, line) }
     }
 
@@ -51,9 +94,9 @@ extension Replica {
         let isRefusing =
             growth.refusals.time.map { now.monotonicMilliseconds - $0 < 60_000 } ?? false
         let text =
-            isRefusing
-            ? "the tree is full: the leader refuses writes that add data"
-            : "the tree has over 80 % of the memory that it may use"
+            (isRefusing
+                ? "the tree is full: the leader refuses writes that add data"
+                : "the tree has over 80 % of the memory that it may use") + otherMemoryCauses
         guard let subtree = growth.subtree else {
             return [StandingWarning(text, isError: isRefusing)]
         }
@@ -61,7 +104,8 @@ extension Replica {
     }
 
     var memorySamples: [MetricSample] {
-        guard let sizeMax = preparation.room.budget.tree else { return [] }
+        let sizeMax = preparation.room.sizeMax
+        guard sizeMax != .max else { return [] }
         var samples = [
             MetricSample("tree_memory_bytes", .gauge(Int64(tree.memorySize))),
             MetricSample("tree_memory_limit_bytes", .gauge(Int64(sizeMax))),

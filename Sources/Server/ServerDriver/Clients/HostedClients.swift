@@ -25,7 +25,8 @@ final class HostedClients: ClientEventSink {
     /// The newest comes first, because a health check waits for the end of its answer.
     private var closing: [HostedClient] = []
     private var closesLeft = HostedClients.closedPerTurn
-    private var outputBound = OutputBound(sizeMax: MemoryLimit.share(4, most: 512 << 20))
+    private static let outputSizeMax = 512 << 20
+    private var outputBound = OutputBound(sizeMax: HostedClients.outputSizeMax)
     private var handshakeFailures = HandshakeFailures()
 
     init(of host: ReplicaHost) {
@@ -231,5 +232,12 @@ final class HostedClients: ClientEventSink {
     func reset(_ id: ConnectionID) {
         close(id)
         if let client = all[id] { cutOff(client) }
+    }
+}
+
+extension HostedClients {
+    /// Lets unsent output take a quarter of the memory limit.
+    func limitOutput(toShareOf limit: Int?) {
+        outputBound.sizeMax = min(HostedClients.outputSizeMax, (limit ?? .max) / 4)
     }
 }

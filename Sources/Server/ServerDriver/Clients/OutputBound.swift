@@ -8,7 +8,7 @@ struct OutputBound {
     /// The least unsent output of a connection that counts.
     private static let countedSizeMin = 64 << 10
 
-    private let sizeMax: Int
+    var sizeMax: Int
     private(set) var size = 0
     private var sizes: [ConnectionID: Int] = [:]
 

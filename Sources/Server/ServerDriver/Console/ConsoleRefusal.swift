@@ -21,7 +21,8 @@ struct ConsoleRefusal: Error, Equatable {
         case .notEmpty: self.init(409, "\(path) has children. Delete them first.")
         case .badVersion:
             self.init(409, "\(path) has been changed in the meantime. Look at its data again.")
-        case .quotaExceeded: self.init(409, "A quota does not allow this change of \(path).")
+        case .quotaExceeded, .noRoom:
+            self.init(409, "A quota or the memory limit does not allow this change of \(path).")
         case .noChildrenForEphemerals:
             self.init(409, "\(path) would be below an ephemeral znode, which has no children.")
         case .badArguments, .invalidACL: self.init(400, "No znode can have the path \(path).")

@@ -32,7 +32,8 @@ final class LogWorker: @unchecked Sendable {
 
     private let lock = ConditionLock(value: State.idle)
     private let pool: NIOThreadPool
-    private let queueSizeMax: Int
+    /// The most bytes that wait for the thread; only the event loop uses this.
+    var queueSizeMax: Int
     private var log: TransactionLog
     private var waiting = LogBatch()
     private var writing = LogBatch()

@@ -204,3 +204,8 @@ final class ServerDisk: ReplicaDisk {
         return names.reduce(0) { $0 + ((try? fileSystem.size(of: "\(directory)/\($1)")) ?? 0) }
     }
 }
+
+extension ServerDisk {
+    /// Changes the most bytes that may wait for the log.
+    func limitLogQueue(to size: Int) { log.queueSizeMax = size }
+}

@@ -52,7 +52,9 @@ enum ProcessMetrics {
     private static func memory(_ name: String) -> Int64? { field(name).map { $0 << 10 } }
 
     /// The memory limit of the container, else the memory of the machine.
-    private static var memoryMax: Int64 { MemoryLimit.bytes ?? OwnMachine.memorySize }
+    private static var memoryMax: Int64 {
+        MemoryLimit().least.map { Int64($0) } ?? OwnMachine.memorySize
+    }
 
     /// The memory that the process occupies, in bytes; nil if the system does not report it.
     static var residentSize: Int64? { memory("VmRSS:") }

@@ -1,58 +1,49 @@
-import NIOCore
 import Storage
 import SystemCalls
 
-/// The memory limit of the process, at which the kernel kills it.
-///
-/// It comes from the container or the unit (`memory.max`, in older kernels
-/// `memory.limit_in_bytes`).
-///
-/// `MemoryBudget` divides it.
-enum MemoryLimit {
-    /// The limit in bytes; nil if only the memory of the machine limits the process.
-    static let bytes: Int64? = {
-        let limits = ControlGroups.folders("memory").flatMap {
-            [$0 + "/memory.max", $0 + "/memory.limit_in_bytes"]
-        }.compactMap {
-            KernelFile.lines($0).first.flatMap { Int64($0) }
+/// The memory limits of the process's container or unit, and of the cgroups around it, in bytes.
+struct MemoryLimit: Equatable {
+    /// Where the kernel kills the process: `memory.max`, in older kernels `memory.limit_in_bytes`.
+    private(set) var hard: Int?
+    /// The same, or a lower `memory.high`, from which the kernel throttles the process.
+    private(set) var least: Int?
+    /// The cgroup with the least limit.
+    private var folder: String?
+
+    /// Reads the present limits; one above the machine's memory counts as none.
+    init(
+        folders: [String] = ControlGroups.folders("memory"),
+        machine: Int = Int(OwnMachine.memorySize),
+        lines: (String) -> [Substring] = KernelFile.lines
+    ) {
+        for group in folders {
+            for name in ["max", "limit_in_bytes", "high"] {
+                guard let size = lines("\(group)/memory.\(name)").first.flatMap({ Int($0) }),
+                    size > 0, size < machine
+                else { continue }
+                if name != "high" { hard = min(hard ?? .max, size) }
+                if size < least ?? .max { (least, folder) = (size, group) }
+            }
         }
-        return limits.min().flatMap { $0 < OwnMachine.memorySize ? $0 : nil }
-    }()
-
-    /// Returns a fraction of the limit, but not more than `most`.
-    static func share(_ part: Int64, most: Int) -> Int {
-        bytes.map { min(most, Int(clamping: $0 / part)) } ?? most
     }
 
-}
-
-/// Warns once when memory is nearly used up.
-///
-/// It warns again only after the use has dropped clearly in between.
-struct MemoryWatch {
-    static let interval = TimeAmount.seconds(1)
-    let limit: Int64
-    private var hasSaid = false
-    /// The lowest use since the last `wantsTrim`.
-    private var lowest: Int64 = 0
-
-    init(limit: Int64) { self.limit = limit }
-
-    /// Returns whether the allocator should give back what a burst has left.
-    mutating func wantsTrim(at bytes: Int64) -> Bool {
-        lowest = min(lowest, bytes)
-        guard bytes > limit / 2, bytes - lowest > limit / 16 else { return false }
-        lowest = bytes
-        return true
-    }
-
-    /// Returns the warning for the current memory use, or nil.
-    mutating func used(_ bytes: Int64) -> String? {
-        let (share, _) = bytes.multipliedReportingOverflow(by: 100)
-        if share < limit * 70 { hasSaid = false }
-        guard share >= limit * 85, !hasSaid else { return nil }
-        hasSaid = true
-        return "\(bytes >> 20) of \(limit >> 20) MB of memory are used. At the limit the kernel "
-            + "kills this server. Raise the limit, or delete znodes"
+    /// Measures the use of the least limit, or else of the machine; nil if the system does not tell.
+    func use(lines: (String) -> [Substring] = KernelFile.lines) -> MemoryUse? {
+        func number(_ name: String, in file: [Substring]) -> Int? {
+            let words = file.first { $0.utf8.starts(with: name.utf8) }?.split(
+                whereSeparator: \.isWhitespace)
+            return words?.dropFirst().first.flatMap { Int($0) }
+        }
+        guard let own = number("RssAnon:", in: lines("/proc/self/status")) else { return nil }
+        if let least, let folder {
+            let file = lines(folder + "/memory.stat")
+            // Version 1 has the first, and version 2 the others.
+            let parts = ["total_rss ", "anon ", "sock "].compactMap { number($0, in: file) }
+            return MemoryUse(size: least, used: parts.reduce(0, +), own: own << 10)
+        }
+        let file = lines("/proc/meminfo")
+        guard let all = number("MemTotal:", in: file), let free = number("MemAvailable:", in: file)
+        else { return nil }
+        return MemoryUse(size: all << 10, used: (all - free) << 10, own: own << 10)
     }
 }

@@ -8,11 +8,6 @@ import ServerCore
 // Converts the configuration files to the settings of a replica.
 
 extension RunningServer {
-    var memory: MemoryBudget {
-        let own = files.configuration.memoryLimit ?? 0
-        return MemoryBudget(limit: own > 0 ? own : MemoryLimit.bytes.map { Int($0) })
-    }
-
     func settings() -> ReplicaSettings {
         let configuration = present.configuration
         let isAlone = configuration.isStandalone
@@ -36,6 +31,7 @@ extension RunningServer {
         settings.multiReadSizeMax = configuration.multiReadSizeMax
         settings.digestEnabled = configuration.digestEnabled
         settings.repairsTree = configuration.repairsTree
+        settings.sendsNewerErrorCodes = configuration.sendsNewerErrorCodes
         settings.reconfigEnabled = configuration.reconfigEnabled
         settings.standaloneEnabled = configuration.standaloneEnabled
         settings.lastSeenMembership = isAlone ? nil : files.proposedMembership

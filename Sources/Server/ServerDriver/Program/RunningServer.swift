@@ -1,4 +1,3 @@
-import CAllocator
 import Certificates
 import Dispatch
 import NIOCore
@@ -14,6 +13,9 @@ final class RunningServer {
     /// The same with the live keys and users of the last reload; confined to the replica's event loop.
     lazy var present = files
     private var purging: RepeatedTask?
+    /// The limits at the last measurement; confined to the replica's event loop, like the watch.
+    var memoryLimit = MemoryLimit()
+    var memoryWatch = MemoryWatch()
     let directories: DataDirectories
     let fileSystem: any FileSystem
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -162,7 +164,7 @@ final class RunningServer {
             former = member
         }
         schedulePurge(host)
-        watchMemory(loop)
+        watchMemory(host)
         if guest == nil { watchFiles(host) }
         administer(host)
     }
@@ -243,18 +245,6 @@ final class RunningServer {
         host.kerberos?.keepTickets(of: files.server, host)
         // A guest has the highest id, so it dials all others.
         if guest == nil { links.start() }
-    }
-
-    private func watchMemory(_ loop: any EventLoop) {
-        guard let limit = MemoryLimit.bytes else { return }
-        serverLog.write(.info, "memory is limited to \(limit >> 20) MB")
-        let serverLog = serverLog
-        let watch = NIOLoopBoundBox(MemoryWatch(limit: limit), eventLoop: loop)
-        loop.scheduleRepeatedTask(initialDelay: .zero, delay: MemoryWatch.interval) { _ in
-            guard let size = ProcessMetrics.residentSize else { return }
-            if watch.value.wantsTrim(at: size) { aviary_release_idle_memory() }
-            if let words = watch.value.used(size) { serverLog.write(.warning, words) }
-        }
     }
 
     func schedulePurge(_ host: ReplicaHost) {
