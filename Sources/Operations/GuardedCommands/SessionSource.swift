@@ -105,7 +105,10 @@ extension LauncherError {
                 error.cause.map { "the Kerberos login failed: \($0)" }
                     ?? "the servers refuse the user of --credential, or the login")
         case .noNode: self.init("there is no znode\(path)")
-        case .quotaExceeded: self.init("the quota of\(path) is exceeded")
+        case .quotaExceeded:
+            self.init(
+                "the quota of\(path) is exceeded, or the tree is at its memory limit. Delete znodes, or raise that limit"
+            )
         default: self.init(error.description)
         }
     }

@@ -7,6 +7,8 @@ extension SubtreeReturn {
     /// Performs a plan: first what is created and changed, parents before children, and then what is
     /// deleted, children before parents.
     ///
+    /// If a quota or the tree is full, the steps that make room go first.
+    ///
     /// `advanced` gets the number of changes so far.
     package func perform(_ plan: Plan, advanced: (Int) -> Void = { _ in }) async throws -> Result {
         var writes: [Int: [[Step]]] = [:]
@@ -22,9 +24,20 @@ extension SubtreeReturn {
                 writes[step.depth, default: []].append([step])
             }
         }
-        let order =
-            writes.keys.sorted().compactMap { writes[$0] }
-            + deletions.keys.sorted(by: >).compactMap { deletions[$0] }
+        let writing = writes.keys.sorted().compactMap { writes[$0] }
+        let deleting = deletions.keys.sorted(by: >).compactMap { deletions[$0] }
+        do {
+            return try await perform(levels: writing + deleting, advanced)
+        } catch let error as ZooKeeperError where error.code == .quotaExceeded {
+            let shrinking = writing.map { $0.filter { $0.contains(where: \.shrinks) } }
+            let growing = writing.map { $0.filter { !$0.contains(where: \.shrinks) } }
+            return try await perform(levels: deleting + shrinking + growing, advanced)
+        }
+    }
+
+    /// Performs one level after the other; each has the steps of many znodes.
+    private func perform(levels order: [[[Step]]], _ advanced: (Int) -> Void) async throws -> Result
+    {
         var result = Result()
         for level in order {
             for start in stride(from: 0, to: level.count, by: ZnodeRequests.countAtOnce) {
@@ -84,6 +97,12 @@ extension SubtreeReturn {
 }
 
 extension SubtreeReturn.Step {
+    /// Whether the step leaves its znode with less data.
+    fileprivate var shrinks: Bool {
+        guard case .write(.setData(let data), _) = edit, let seen else { return false }
+        return data?.count ?? 0 < Int(seen.dataLength)
+    }
+
     /// Whether the znode is as the plan has found it, as far as this step concerns it.
     fileprivate func isUntouched(_ found: ZnodeFound?) -> Bool {
         guard let found, let seen else { return found == nil && self.seen == nil }

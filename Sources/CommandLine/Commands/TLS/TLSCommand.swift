@@ -220,7 +220,8 @@ struct TLSCommand: ParsableCommand {
     private static func applications(of folder: EnsembleFolder, newest: CertificateAuthority) throws
         -> ([String], JSONValue)
     {
-        let used = try folder.load().map { ClientCensus(of: $0, in: folder).certificates } ?? []
+        let census = try folder.load().map { ClientCensus(of: $0, in: folder) }
+        let used = census?.certificates ?? []
         var all = CertificateKeeper(folder).allIssued.map {
             (
                 name: $0.name, serial: $0.serial, end: $0.end, isOld: !$0.isSigned(by: newest),
@@ -233,8 +234,14 @@ struct TLSCommand: ParsableCommand {
                 $0.issuer != newest.subject, false
             )
         }
-        let states = all.map {
-            $0.isRevoked ? "revoked" : used.map(\.serial).contains($0.serial) ? "in use" : "issued"
+        let states = all.map { each in
+            guard each.isRevoked else {
+                return used.map(\.serial).contains(each.serial) ? "in use" : "issued"
+            }
+            return census?.admits(serial: each.serial ?? "") == true ? "still accepted" : "revoked"
+        }
+        if states.contains("still accepted") {
+            Program.note("A revocation has not reached all servers. To complete it: \(run: .apply)")
         }
         let table = TextTable(columns: [
             .init(title: "APPLICATION", rank: 0, cells: all.map(\.name)),

@@ -63,6 +63,11 @@ package struct ClientCensus: Sendable {
             .sorted()
     }
 
+    /// Returns whether a server that has answered would accept the certificate with this serial number.
+    package func admits(serial: String) -> Bool {
+        hasOtherProgram || policies.contains { !$0.revoked.contains(serial) }
+    }
+
     /// Returns the clients that are none of these applications.
     package func strangers(to applications: Applications) -> [String] {
         let policy = AccessPolicy().changed(to: applications)
