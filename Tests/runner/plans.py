@@ -133,7 +133,7 @@ def sources(*folders: str) -> list[pathlib.Path]:
 
 
 def full() -> list[Stage]:
-    builds = [build(), optimized(), tools("releases", "browser", "clickhouse", "applications", "cluster"),
+    builds = [build(), optimized(), tools("releases", "browser", "clickhouse", "applications", "cluster", "guest"),
               Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True),
               Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("optimized",), is_build=True),
               Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]
@@ -146,6 +146,7 @@ def full() -> list[Stage]:
         Stage("interop", lambda: remaining("interop", *isolated(3 * CORES)), built, ("unit",)),
         Stage("machine", lambda: remaining("machine"), built, ("interop",)),
         Stage("kubernetes", lambda: remaining("kubernetes", "-n", 4, "--dist", "worksteal"), built, ("machine",)),
+        Stage("guest", lambda: remaining("guest"), built, ("kubernetes",)),
         Stage("simulations", lambda: [swift_tests(OPTIMIZED, part="all", priority=IDLE)], built, ("unit",),
               lambda: sources("Tests/Testing/")),
         Stage("platforms", lambda: [Command(*IDLE, "Tests/Platforms/check.py")], built, ("unit",)),

@@ -24,10 +24,13 @@ class MemoryGroups:
         self.root.mkdir()
         if not own:
             (self.root / "cgroup.subtree_control").write_text("+memory")
-        limit, self.events = ("memory.limit_in_bytes", "memory.oom_control") if own else ("memory.max", "memory.events")
-        self.program.write_text(f"#!/bin/sh -e\ngroup={self.root}/$$\nmkdir $group\necho {megabytes}M >$group/{limit}\n"
+        self.limit, self.events = ("memory.limit_in_bytes", "memory.oom_control") if own else ("memory.max", "memory.events")
+        self.program.write_text(f"#!/bin/sh -e\ngroup={self.root}/$$\nmkdir $group\necho {megabytes}M >$group/{self.limit}\n"
                                 f'echo 0 >$group/cgroup.procs\nexec "{places.aviary_binary()}" "$@"\n')
         self.program.chmod(0o755)
+
+    def change(self, pid: int, megabytes: int) -> None:
+        (self.root / str(pid) / self.limit).write_text(f"{megabytes}M")
 
     def kills(self) -> int:
         return sum(int(re.search(r"oom_kill (\d+)", file.read_text())[1]) for file in self.root.glob(f"*/{self.events}"))

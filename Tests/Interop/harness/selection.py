@@ -6,7 +6,7 @@ from . import places
 
 PARTS = {"first": {"first"}, "rest": {"rest"}, "quick": {"first", "rest"}, "long": {"long"}, "all": {"first", "rest", "long"},
          "builds": {"builds"}}
-STAGES = ("interop", "machine", "kubernetes", "alone")
+STAGES = ("interop", "machine", "kubernetes", "guest", "alone")
 
 
 def stage(item: pytest.Function) -> str:
@@ -14,6 +14,8 @@ def stage(item: pytest.Function) -> str:
         return "alone"
     if "module_cluster" in item.fixturenames:
         return "kubernetes"
+    if "guest_system" in item.fixturenames:
+        return "guest"
     return "machine" if item.get_closest_marker("machine") else "interop"
 
 
@@ -26,7 +28,7 @@ def parts(items: list[pytest.Function], is_whole: bool) -> dict[pytest.Function,
         stale -= names
         if item.get_closest_marker("builds"):
             found[item] = "builds"
-        elif names & long or stage(item) in ("kubernetes", "alone"):
+        elif names & long or stage(item) in ("kubernetes", "guest", "alone"):
             found[item] = "long"
         else:
             found[item] = "first" if names & first and stage(item) == "interop" else "rest"

@@ -10,11 +10,12 @@ import urllib.error
 import urllib.request
 
 import pytest
-from kazoo.exceptions import NoAuthError, NodeExistsError, QuotaExceededError
+from kazoo.exceptions import NoAuthError, NodeExistsError, SystemZookeeperError
 from kazoo.security import make_acl, make_digest_acl
 
 from conformance import zkwire as w
 from harness import closed, trees
+from harness.full import Filler
 from harness.launcher import Launcher
 from harness.waiting import eventually
 
@@ -168,7 +169,7 @@ def test_an_ensemble_with_data_gets_and_loses_applications(site, kazoo):
     for number in range(8):
         second.create(f"/teams/bank/{number}")
     for write in (lambda: second.create("/teams/bank/more"), lambda: second.set(SECRET, bytes(1001))):
-        with pytest.raises(QuotaExceededError):
+        with pytest.raises(SystemZookeeperError):
             write()
     rows = {row["key"]: row.get("quotaShare") for row in site.json("top", "--by", "application", "--once")["rows"]}
     assert (rows["bank"], rows["shop"]) == (1, None) and "bank has used 90" in site.findings()["application-warning"]
@@ -252,7 +253,8 @@ def test_logins_need_no_tls_and_the_tools_work(site, kazoo, tmp_path):
     ann.create("/shop/a", b"42")
     host, _, port = site.all[0].rpartition(":")
     with contextlib.closing(w.Session(host, int(port))) as stranger:
-        assert stranger.call(w.EXISTS, at("/").bool(False).bytes()).err == -124
+        assert stranger.call(w.EXISTS, at("/").bool(False).bytes()).err == NO_AUTH
+    assert "failed to authenticate" in "".join(Launcher(tmp_path / "other")("cli", "-server", site.all[0], "ls", "/")[1:])
     for words in (["backup", tmp_path / "backup", "--once"], ["cli", "delete", "/shop/a"], ["restore", tmp_path / "backup", "--path", "/shop"],
                   ["lock", "/shop/lock", "--", "true"], ["status", site.all[0]], ["doctor"], ["scale", 4]):
         site.do(*words)
@@ -283,3 +285,44 @@ def test_the_console_moves_to_a_server_that_runs(site):
     site.do("stop", 1)
     eventually(lambda: ask("state")["asked"] == 2, 60, "the other server", every=0.5)
     assert [row["quotaShare"] for row in ask("top?by=application")["rows"] if row["key"] == "bank"] == [0.1]
+
+
+def test_each_cure_fits_a_full_tree(site):
+    site.keys["config"]["aviary.memoryLimitMb"] = 8
+    shop, bank = site.up(BOTH)
+    Filler(closed.session(site.all[0], shop), "/shop").fill()
+    assert "Quota has exceeded : /more" in site("cli", "create", "/more", "x")[2]
+    site.do("tls", "revoke", "shop")
+    assert site.refuses(shop, "/shop")
+    site.do("apply", site.spec({"bank": {"path": "/other/bank", "quota": {"znodes": 20}}}))
+    assert closed.reads(site.all[0], bank, "/other/bank") and "access-differs" not in site.findings()
+
+
+@pytest.mark.parametrize("quota", [{}, {"quota": {"bytes": "500KB"}}], ids=["tree", "quota"])
+def test_a_subtree_that_fits_is_restored_over_junk(quota, site):
+    site.keys |= {"servers": 1, "config": {"aviary.memoryLimitMb": 8}}
+    shop, _ = site.up({"shop": {"path": "/shop", **quota}})
+    session = closed.session(site.all[0], shop)
+    for path, size in (("/shop/a", 300_000), ("/shop/b", 1), ("/shop/b/c", 1)):
+        trees.create(session, path, b"x" * size)
+    moment = trees.get(session, "/shop/b/c")[1].mzxid
+    assert session.call(w.DELETE, at("/shop/a").int(-1).bytes()).err == 0
+    assert session.call(w.SET_DATA, at("/shop/b/c").buffer(bytes(400_000 if quota else 900_000)).int(-1).bytes()).err == 0
+    Filler(session, "/shop").fill(locks=False)
+    site.do("restore", "--to", hex(moment), "--path", "/shop")
+    assert sorted(trees.children(session, "/shop")) == ["a", "b"]
+    assert [trees.get(session, path)[0] for path in ("/shop/a", "/shop/b/c")] == [b"x" * 300_000, b"x"]
+
+
+def test_a_certificate_is_listed_as_revoked_only_when_the_servers_refuse_it(site):
+    def state():
+        return {each["name"]: each["state"] for each in site.json("tls")["certificates"]}["shop"]
+    shop, _ = site.up(BOTH)
+    site.do("pause", 2, 3)
+    eventually(lambda: site.mode(1) not in ("leader", "follower"), 60, "the loss of the majority")
+    assert site("tls", "revoke", "shop", "--timeout", 1)[0]
+    site.do("resume", 2, 3)
+    eventually(lambda: closed.reads(site.all[0], shop, "/shop"), 60, "a majority")
+    assert state() == "still accepted"
+    site.do("apply")
+    assert state() == "revoked" and site.refuses(shop, "/shop")

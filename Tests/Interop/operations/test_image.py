@@ -9,7 +9,7 @@ import time
 import types
 
 import pytest
-from kazoo.exceptions import QuotaExceededError
+from kazoo.exceptions import SystemZookeeperError
 
 from conformance import zkwire as w
 from harness import apache_image, engine as engines, places
@@ -129,7 +129,7 @@ def test_server_closes_slow_readers_before_container_memory_runs_out(engine, kaz
     with urllib.request.urlopen(f"http://{address}:7000/metrics", timeout=20) as answer:
         assert f'jvm_memory_bytes_max{{area="heap"}} {limit}.0' in answer.read().decode()
     # The server finds the container's limit without a setting.
-    with pytest.raises(QuotaExceededError):
+    with pytest.raises(SystemZookeeperError):
         for number in range(128):
             client.create(f"/big{number}", bytes([number]) * 1_000_000)
     assert number > 40 and server.inspect()["State"]["Running"]

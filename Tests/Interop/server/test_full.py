@@ -1,4 +1,7 @@
-"""Memory and disks that are full, and the peaks of starts and joins. FULL_SECONDS=600 lets the greedy client run for that long."""
+"""Memory and disks that are full, and the peaks of starts and joins. FULL_SECONDS=600 lets the greedy client run for that long.
+
+FULL_SEEDS=20 runs more random orders of writes.
+"""
 import collections
 import contextlib
 import json
@@ -13,16 +16,17 @@ import time
 
 import pytest
 from conformance import zkwire
-from kazoo.exceptions import QuotaExceededError
+from kazoo.exceptions import SystemZookeeperError
 
 from harness import places, trees
+from harness.churn import Churn
+from harness.full import REFUSED, Filler
 from harness.launcher import Launcher
 from harness.limited import MemoryGroups, megabytes, small_disk
 from harness.waiting import eventually
 
 SECONDS = int(os.environ.get("FULL_SECONDS", 0))
 pytestmark = [pytest.mark.ours, pytest.mark.budget(600 + SECONDS)]
-REFUSED = -125
 
 
 def repeat(session, opcode, bodies, depth):
@@ -50,6 +54,11 @@ def fill(session, **more):
         count += errors[0]
         assert count < 1_000_000
     return count + errors[0]
+
+
+def tree_limit(server):
+    """Returns megabytes."""
+    return round(int(re.search(r"tree_memory_limit_bytes\t(\d+)", server.word("mntr"))[1]) / 2**20)
 
 
 def require_small(what, peak, running):
@@ -113,12 +122,12 @@ def test_the_smallest_voter_decides_also_while_it_is_down(make_ensemble, kazoo):
         small.config["aviary.memoryLimitMb"] = limit
         small.write_files()
         small.start().wait_serving()
-        eventually(lambda: ("tree_memory_limit_bytes" in leader.word("mntr")) == bool(limit), 30, "the leader's limit")
+        eventually(lambda: (tree_limit(leader) == 2) == bool(limit), 30, "the leader's limit")
     restart_with(16)
     small.kill()
     assert 1500 < fill(leader.session()) < 2048
     client = kazoo(leader.address)
-    with pytest.raises(QuotaExceededError):
+    with pytest.raises(SystemZookeeperError):
         client.create("/more", b"x" * 2000)
     restart_with(0)
     client.create("/more", b"x" * 2000)
@@ -205,6 +214,49 @@ def test_other_kinds_of_znodes_follow_each_other(groups, make_ensemble):
                 if flags == 2:
                     deletes = [zkwire.Out().string(f"/queue/{first + step:010}").int(-1).bytes() for step in range(count)]
                     assert repeat(session, zkwire.DELETE, deletes, 200) == {0: count}
+
+
+@pytest.mark.machine
+@pytest.mark.parametrize("seed", range(1, 1 + int(os.environ.get("FULL_SEEDS", 2))))
+def test_no_order_of_writes_kills_a_server(seed, groups, make_ensemble):
+    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0, "maxClientCnxns": 0}), groups) as ensemble:
+        Churn(seed, ensemble).run()
+
+
+@pytest.mark.machine
+def test_the_room_of_scattered_deletes_is_used_again(groups, make_ensemble):
+    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0}), groups) as ensemble:
+        churn = Churn(0, ensemble)
+        churn.create(900, 900)
+        for size in (2000, 9000, 100_000):
+            churn.delete(0.8)
+            churn.create(size, size)
+            assert sum(churn.sizes.values()) > 50 << 20
+
+
+@pytest.mark.machine
+def test_the_leader_follows_the_changing_limit_of_a_follower(groups, make_ensemble):
+    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0}), groups) as ensemble:
+        leader, follower = ensemble.leader(), ensemble.followers()[0]
+        filler = Filler(leader.session(), "/")
+        for limit, room in ((80, 28), (128, 64)):
+            groups.change(follower.process.pid, limit)
+            eventually(lambda room=room: tree_limit(leader) == room, 30, "the leader's limit")
+            assert 20 << 20 < filler.fill(locks=False) < 40 << 20
+
+
+@pytest.mark.machine
+def test_the_watches_of_a_follower_count(groups, make_ensemble):
+    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0}), groups) as ensemble:
+        leader, follower = ensemble.leader(), ensemble.followers()[0]
+        watcher, filler = follower.session(), Filler(leader.session(), "/")
+        repeat(watcher, zkwire.EXISTS, [zkwire.Out().string(f"/{number:010000}").bool(True).bytes() for number in range(6000)], 50)
+        eventually(lambda: tree_limit(leader) < 40, 30, "the leader's limit")
+        assert filler.fill(locks=False) < 40 << 20
+        assert "has little free memory" in leader.log
+        watcher.close()
+        eventually(lambda: tree_limit(leader) == 64, 30, "the room of the watches")
+        assert filler.fill(locks=False) > 20 << 20
 
 
 @pytest.mark.machine

@@ -11,6 +11,8 @@ from .. import places
 
 FOLDER = places.TOOLS / "applications"
 CLICKHOUSE, SPARK, PATRONI = FOLDER / "clickhouse", FOLDER / "spark", FOLDER / "patroni"
+# The kazoo of Debian 12.
+OLD_KAZOO = FOLDER / "kazoo"
 PROGRAMS = places.INTEROP / "harness" / "programs"
 JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 
@@ -25,6 +27,7 @@ def prepare() -> None:
         if shutil.which("micromamba"):
             once(PATRONI, install_patroni, "postgresql=17", "patroni==4.1.5", "kazoo==2.11.0", "psycopg2-binary==2.9.13")
         once(SPARK, install_spark, "pyspark==4.3.0")
+        once(OLD_KAZOO, lambda package: pip("install", "--target", OLD_KAZOO, package), "kazoo==2.8.0")
 
 
 def once(folder: Path, install: Callable[..., None], *packages: str) -> None:

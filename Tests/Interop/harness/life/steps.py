@@ -5,7 +5,8 @@ import signal
 import subprocess
 import time
 
-from .. import closed, places
+from .. import closed, places, trees
+from ..full import Filler
 from ..launcher import steps_until
 from ..waiting import eventually
 from .world import World
@@ -114,6 +115,31 @@ def revoke(world: World) -> bool | None:
     old = closed.application(world.do, world.folder / str(world.random.getrandbits(32)) / f"shop{len(world.withdrawn)}")
     world.do("tls", "revoke", old["certfile"])
     world.guests.append((old, False))
+
+
+def cure(world: World) -> bool | None:
+    """A new application fills the tree or its quota. Its owner changes the quota, revokes it, restores its subtree and removes it."""
+    if share(world) is False:
+        return False
+    name = f"greedy{world.random.getrandbits(32)}"
+    own = world.spec["applications"][name] = {"path": f"/{name}", "quota": {"bytes": world.random.choice(["1MB", "1GB"])}}
+    world.do("apply", world.write_spec())
+    options = closed.application(world.do, world.folder / name)
+    session = closed.session(any_server(world)["client"], options)
+    good = Filler(session, own["path"])
+    good.paths.append(path := trees.create(session, f"/{name}/good", b"x" * 50_000))
+    moment = trees.get(session, path)[1].mzxid
+    good.clear()
+    good.fill(locks=False)
+    own["quota"] = {"bytes": "500KB", "znodes": 1000}
+    for words in world.random.sample([["apply", world.write_spec()], ["tls", "revoke", name]], 2):
+        world.do(*words)
+    assert not closed.reads(any_server(world)["client"], options, own["path"])
+    del world.spec["applications"][name]
+    for words in world.random.sample([["apply", world.write_spec()], ["restore", "--to", hex(moment), "--path", own["path"]]], 2):
+        world.do(*words)
+    assert world.do("cli", "ls", own["path"]) == "[good]\n"
+    world.guests.append((options, False))
 
 
 def complete_backup(world: World) -> None:
@@ -238,7 +264,7 @@ def two_machines(world: World) -> bool | None:
 
 
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
-         use_old_copy, two_machines, move_leader, share, revoke)
+         use_old_copy, two_machines, move_leader, share, revoke, cure)
 
 
 def live(world: World, count: int) -> None:

@@ -18,6 +18,7 @@ from ..launcher import Launcher
 from ..waiting import eventually
 
 ADVICE_MAX = 3
+MEMORY = "aviary.memoryLimitMb"
 # A command in a sentence follows a colon, a quote or another command.
 COMMAND = re.compile(r"(?:^|: |'|&& |, then )aviary ((?:up|down|start|resume|restart|replace|apply|attach|restore|recover|supervise|tls|doctor)"
                      r"(?: (?:-e \S+?|--ensemble \S+?|--[a-z-]+|/\S*\w|\d+|[A-Z]+|replace-ca|renew)(?=[ '.,\n]|$))*)")
@@ -52,6 +53,8 @@ class World:
         self.random, self.runtime, self.folder, self.hosts = random.Random(f"{runtime} {seed}"), runtime, folder, hosts
         self.file, self.key, self.backup = folder / "orders.yaml", folder / "saved-key", folder / "backup"
         self.spec = {"ensemble": "orders", "runtime": runtime, "config": {"tickTime": 1000, "maxClientCnxns": 60}, "servers": 3}
+        # `conf` does not show this key.
+        self.spec["config"][MEMORY] = 32
         features = {"tls": "auto", "backup": {"folder": str(self.backup)}, "supervise": True}
         self.spec |= {key: value for key, value in features.items() if self.random.random() < 0.5}
         if hosts:
@@ -177,6 +180,6 @@ class World:
             settings = self.ask(row["client"], "conf")
             members = dict(re.findall(r"^server\.(\d+)=([^:]+):.*participant", settings, re.MULTILINE))
             assert sorted(map(int, members)) == [row["id"] for row in rows], settings
-            assert all(f"{key}={value}\n" in settings for key, value in self.spec["config"].items())
+            assert all(f"{key}={value}\n" in settings for key, value in self.spec["config"].items() if key != MEMORY)
             assert not self.hosts or sorted(members.values()) == sorted(each["host"] for each in wanted), settings
         return rows

@@ -5,6 +5,7 @@
  *   cclient HOSTS watch PATH       sets a data watch, prints "watching", and prints "changed PATH" when the watch fires
  *   cclient HOSTS write PATH N     creates N sequential children of PATH one after the other, also after lost connections;
  *                                  prints each acknowledged name
+ *   cclient HOSTS asked PATH       creates a child for each line of the input, "create" or "multi", and prints the error code
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -178,6 +179,21 @@ static int write_many(zhandle_t *zh, const char *path, int count)
 	return 0;
 }
 
+static int write_when_asked(zhandle_t *zh, const char *path)
+{
+	char line[16], name[256], prefix[256], data[100] = {0};
+	snprintf(prefix, sizeof prefix, "%s/n-", path);
+	while (fgets(line, sizeof line, stdin)) {
+		zoo_op_t op;
+		zoo_op_result_t result;
+		zoo_create_op_init(&op, prefix, data, sizeof data, &ZOO_OPEN_ACL_UNSAFE, ZOO_SEQUENCE, name, sizeof name);
+		printf("= %d\n", line[0] == 'm' ? zoo_multi(zh, 1, &op, &result)
+				: zoo_create(zh, prefix, data, sizeof data, &ZOO_OPEN_ACL_UNSAFE, ZOO_SEQUENCE, name, sizeof name));
+		fflush(stdout);
+	}
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	if (argc < 3) return 2;
@@ -192,6 +208,7 @@ int main(int argc, char **argv)
 	if (!strcmp(argv[2], "hold") && argc == 4) status = hold(zh, argv[3]);
 	if (!strcmp(argv[2], "watch") && argc == 4) status = watch(zh, argv[3]);
 	if (!strcmp(argv[2], "write") && argc == 5) status = write_many(zh, argv[3], atoi(argv[4]));
+	if (!strcmp(argv[2], "asked") && argc == 4) status = write_when_asked(zh, argv[3]);
 	if (status == 0) puts("ok");
 	zookeeper_close(zh);
 	return status;
