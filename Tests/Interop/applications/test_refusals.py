@@ -69,6 +69,12 @@ def meet(limit, site, application, pool):
     print(f"{limit}: {application.noticed()}")
 
 
+class RefusedSpark(Spark):
+    def require_known(self, application, state):
+        # A refused driver registers again and gets a new id, but the master lists it under the first one.
+        assert len(state["activeapps"]) == 1
+
+
 class GrowingPatroni(Patroni):
     def check(self):
         # The new configuration is longer than the old one.
@@ -77,7 +83,7 @@ class GrowingPatroni(Patroni):
 
 
 @pytest.mark.parametrize("kind, path, chroot", [
-    pytest.param(ClickHouse, "/clickhouse", "", id="clickhouse"), pytest.param(Spark, "/spark", "", id="spark"),
+    pytest.param(ClickHouse, "/clickhouse", "", id="clickhouse"), pytest.param(RefusedSpark, "/spark", "", id="spark"),
     pytest.param(Curator, "/shop", "/shop", id="curator"),
     pytest.param(GrowingPatroni, "/service", "", id="patroni", marks=pytest.mark.skipif(not shutil.which("micromamba"), reason="needs micromamba"))])
 def test_an_application_survives(kind, path, chroot, aviary, tmp_path):  # noqa: F811

@@ -93,6 +93,15 @@ class Guest:
 
     def boot(self, megabytes: int = 512) -> None:
         """Returns when the shell answers. The volume is not attached yet."""
+        self.start(megabytes)
+        # qemu 7.2 itself sometimes crashes while a kernel starts on several cores.
+        if not (line := self.shell.readline()) and self.process.wait() < 0:
+            self.cut_power()
+            self.start(megabytes)
+            line = self.shell.readline()
+        assert "ready" in line, (self.folder / "console.log").read_text()
+
+    def start(self, megabytes: int) -> None:
         ours, theirs = socket.socketpair()
         with ours, theirs:
             self.process = subprocess.Popen([
@@ -105,7 +114,6 @@ class Guest:
                 cwd=self.folder, pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL)
             ours.settimeout(PATIENCE)
             self.shell = ours.makefile("rw", errors="replace")
-        assert "ready" in self.shell.readline(), (self.folder / "console.log").read_text()
 
     def do(self, script: str) -> str:
         print(f'sh -ec {shlex.quote(script)} </dev/null; printf "\\nstatus %s\\n" $?', file=self.shell, flush=True)

@@ -47,20 +47,20 @@ def tree_limit(machine):
 
 
 def test_the_server_follows_each_kind_of_limit(machine):
-    machine.boot(megabytes=384)
+    machine.boot(megabytes=256)
     filler, taken = Filler(machine.attach(is_new=True), "/"), 0
     # The limits, and the megabytes of data between which the server must refuse. The last one is the machine's.
-    for limits, least, most in (("MemoryHigh=48M MemoryMax=256M", 15, 40), ("MemoryHigh=infinity MemoryMax=128M", 55, 64),
-                                ("MemoryMax=infinity", 120, 300)):
+    for limits, least, most in (("MemoryHigh=48M MemoryMax=192M", 15, 40), ("MemoryHigh=infinity MemoryMax=128M", 55, 64),
+                                ("MemoryMax=infinity", 80, 200)):
         machine.do(f"systemctl set-property --runtime zookeeper {limits}")
         eventually(lambda least=least, most=most: least < tree_limit(machine) <= most, 60, limits, every=0.5)
         taken += filler.fill(locks=False)
         print(f"{limits}: {taken >> 20} MB of data;", *machine.do("cat /sys/fs/cgroup/system.slice/zookeeper.service/memory.events").split())
         assert least < taken >> 20 <= most
     filler.clear()
-    machine.do("systemctl set-property --runtime system.slice MemoryMax=128M")
-    eventually(lambda: tree_limit(machine) <= 64, 60, "the limit of the slice", every=0.5)
-    assert filler.fill() > 16 << 20
+    machine.do("systemctl set-property --runtime system.slice MemoryMax=64M")
+    eventually(lambda: tree_limit(machine) <= 16, 60, "the limit of the slice", every=0.5)
+    assert 8 << 20 < filler.fill() < 20 << 20
     machine.require_one_start()
 
 

@@ -6,8 +6,11 @@ import Tree
 // The limit of the tree, and what the server tells about it.
 
 extension Replica {
-    private static let memoryAdvice =
-        "Delete znodes, or raise the memory limit of all servers (aviary.memoryLimitMb, or that of their containers)"
+    private var memoryAdvice: String {
+        preparation.room.shortServer == nil
+            ? "Delete znodes, or raise the memory limit of all servers (aviary.memoryLimitMb, or that of their containers)"
+            : "Delete znodes, or give the servers more memory"
+    }
 
     private var ownMemory: MemoryReport {
         guard settings.limitsTree else { return MemoryReport(limit: nil) }
@@ -18,7 +21,7 @@ extension Replica {
 
     /// Handles the driver's measurement of each second.
     ///
-    /// `free`: the bytes that the process can still take, negative if it has too many; nil if not known.
+    /// `free`: the bytes that the process can still take, negative if it has too many; nil if that sets no limit.
     package func measuredMemory(free: Int?, _ now: Moment) {
         self.now = now
         if let free {
@@ -84,7 +87,7 @@ extension Replica {
         let line = repeatedLines.line(
             "memory", from: state, now: now.monotonicMilliseconds,
             "The tree is \(state): it has \(tree.memorySize >> 20) of \(preparation.room.sizeMax >> 20) MiB, and "
-                + "\((growth.subtree ?? .root).inLog) grows. \(effect). \(Self.memoryAdvice)"
+                + "\((growth.subtree ?? .root).inLog) grows. \(effect). \(memoryAdvice)"
                 + otherMemoryCauses)
         if let line { log(.warning, line) }
     }

@@ -35,9 +35,7 @@ extension RunningServer {
         guard !host.isStopped else { return }
         let limit = MemoryLimit()
         // Without a free descriptor no file opens, which does not mean that the limit is gone.
-        guard var use = limit.use() else {
-            return host.replica.measuredMemory(free: nil, Clock.now())
-        }
+        guard var use = limit.use() else { return }
         if limit != memoryLimit {
             memoryLimit = limit
             adoptMemoryLimit(host)

@@ -49,13 +49,17 @@ class Spark(Application):
     def results(self) -> list[tuple[str, str]]:
         return re.findall(r"^(app-\S+) counted (\d+)\n", self.driver.log, re.MULTILINE)
 
+    def require_known(self, application: str, state: Any) -> None:
+        assert application in [each["id"] for each in state["activeapps"]], "the master has lost the running application"
+
     def check(self) -> None:
         earlier = self.results()
         state = self.wait(self.active, "a master and a standby")
         if earlier:
             # A driver registers only once, so a new master can know its application only from ZooKeeper.
-            assert earlier[-1][0] in [each["id"] for each in state["activeapps"]], "the master has lost the running application"
-        print(file=self.driver.process.stdin, flush=True)
+            self.require_known(earlier[-1][0], state)
+        # Each application needs more room in ZooKeeper than the one before.
+        print("count" + "-" * 500 * len(earlier), file=self.driver.process.stdin, flush=True)
         _, count = self.wait(lambda: self.results()[len(earlier)], "the result of a new application")
         assert count == "3"
 

@@ -121,7 +121,7 @@ def cure(world: World) -> bool | None:
     """A new application fills the tree or its quota. Its owner changes the quota, revokes it, restores its subtree and removes it."""
     if share(world) is False:
         return False
-    name = f"greedy{world.random.getrandbits(32)}"
+    name = f"greedy{world.random.getrandbits(32):x}"
     own = world.spec["applications"][name] = {"path": f"/{name}", "quota": {"bytes": world.random.choice(["1MB", "1GB"])}}
     world.do("apply", world.write_spec())
     options = closed.application(world.do, world.folder / name)
