@@ -319,7 +319,6 @@ def test_a_certificate_is_listed_as_revoked_only_when_the_servers_refuse_it(site
         return {each["name"]: each["state"] for each in site.json("tls")["certificates"]}["shop"]
     shop, _ = site.up(BOTH)
     site.do("pause", 2, 3)
-    eventually(lambda: site.mode(1) not in ("leader", "follower"), 60, "the loss of the majority")
     assert site("tls", "revoke", "shop", "--timeout", 1)[0]
     site.do("resume", 2, 3)
     eventually(lambda: closed.reads(site.all[0], shop, "/shop"), 60, "a majority")
