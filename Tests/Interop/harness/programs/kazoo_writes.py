@@ -2,11 +2,14 @@
 
 Arguments: the connect string, PATH
 """
+import logging
 import sys
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import ZookeeperError
 
+# A warning from kazoo's thread could land in the middle of an answer.
+logging.disable(logging.WARNING)
 client = KazooClient(sys.argv[1])
 client.start()
 prefix, data = sys.argv[2] + "/n-", b"x" * 100
