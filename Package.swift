@@ -398,7 +398,7 @@ let package = Package(
                 "AviaryRecords", "Certificates", "Configuration", "Crypto", "NIOCore", "NIOSSL",
                 "Simulation", "SwiftASN1", "X509",
             ]),
-        tests("Server/ConfigurationTests", ["AviaryRecords", "Configuration"]),
+        tests("Server/ConfigurationTests", ["AviaryRecords", "Configuration", "Formats"]),
         tests(
             "Server/DataHistoryTests",
             ["AviaryJute", "AviaryRecords", "DataHistory", "Simulation", "Storage"]),
@@ -429,7 +429,7 @@ let package = Package(
             [
                 "AviaryJute", "AviaryRecords", "Certificates", "Configuration", "EnsemblePlan",
                 "Ensembles", "Formats", "Messages", "Reconciler", "Runtimes", "ServerHosts",
-                "ServerProbes", "Specs", "Storage", "SystemCalls",
+                "ServerProbes", "Simulation", "Specs", "Storage", "SystemCalls",
             ]),
         tests(
             "Operations/BackupsTests",

@@ -93,7 +93,7 @@ def schema_rows(node: Node, prefix: str = "") -> Iterator[list[str]]:
 
 
 def spec() -> Iterator[str]:
-    schema, titles = json.loads((places.ROOT / "conf/ensemble.schema.json").read_text()), ["key", "values", "default", "meaning"]
+    schema, titles = answer("schema"), ["key", "values", "default", "meaning"]
     yield table(titles, schema_rows(schema))
     yield "Each entry of `servers` has these keys:"
     yield table(titles, schema_rows(schema["$defs"]["server"]))
@@ -108,13 +108,29 @@ def keys() -> Iterator[str]:
     known = answer("schema", "--keys")
     for topic in dict.fromkeys(key["topic"] for key in known["keys"]):
         yield f"### {topic}"
-        yield table(["key", "values", "live"],
-                    sorted([f"`{key['name']}`", range_of(key), "yes" * key["live"]] for key in known["keys"] if key["topic"] == topic))
+        yield table(["key", "values", "default", "live", "meaning"],
+                    sorted([f"`{key['name']}`", range_of(key), key["default"] or "", "yes" * key["live"], key["meaning"]]
+                           for key in known["keys"] if key["topic"] == topic))
     # The parser looks at these lists only for keys that it does not read.
     read = {key["name"] for key in known["keys"]}
     for title, field in {"Always on": "alwaysOn", "Accepted without effect": "withoutEffect"}.items():
         yield f"### {title}"
         yield "\n".join(f"- `{name}`" for name in known[field] if name not in read)
+
+
+def live_keys() -> str:
+    """The live keys of the chart: the least value of each number, and the form of all others. A variable cannot name a key with `_`."""
+    forms = {"duration": r"^(?i)(-1|\d{1,9}(ms|[smhd])?)$", "true or false": "^(?i)(true|false)$"}
+    found: Node = {"comment": "make manual writes this file", "least": {}, "forms": {}}
+    for key in answer("schema", "--keys")["keys"]:
+        if not key["live"] or re.search("_|Password$|Digest$", key["name"]):
+            continue
+        if number := re.match(r"-?\d+", key["values"]):
+            found["least"][key["name"]] = max(-1, int(number[0]))
+        else:
+            # Released charts accept every value of audit.enable.
+            found["forms"][key["name"]] = "" if key["name"] == "audit.enable" else forms.get(key["values"], "")
+    return json.dumps(found, indent=2) + "\n"
 
 
 def is_conditional(metric: str) -> bool:
@@ -170,6 +186,8 @@ def chart() -> Iterator[str]:
 
 PARTS: dict[str, Callable[[], Iterator[str]]] = {
     "COMMANDS.md": commands, "SPEC.md": spec, "ZOO-CFG.md": keys, "METRICS.md": metrics, "CHART.md": chart}
+FILES: dict[str, Callable[[], str]] = {
+    "helm/aviary/live-keys.json": live_keys, "conf/ensemble.schema.json": lambda: subprocess.check_output([places.aviary_binary(), "schema"], text=True)}
 
 
 def current(name: str) -> str:
@@ -179,5 +197,7 @@ def current(name: str) -> str:
 
 
 if __name__ == "__main__":
+    for file, content in FILES.items():
+        (places.ROOT / file).write_text(content())
     for page in PARTS:
         (FOLDER / page).write_text(current(page))

@@ -57,7 +57,7 @@ package enum JavaOptions {
     /// Returns the key of zoo.cfg that a property stands for; nil if only a JVM understands it.
     package static func key(ofProperty name: String) -> String? {
         if name.hasPrefix("zookeeper.") { return String(name.dropFirst(10)) }
-        return ConfigurationKey.all[name]?.origin == .bareProperty ? name : nil
+        return ConfigurationKey.all[name]?.traits.contains(.bare) == true ? name : nil
     }
 
     /// Returns the names of the options that give two servers with this zoo.cfg different settings.
@@ -97,7 +97,7 @@ package enum JavaOptions {
                 reading.ofJava.append(option)
                 continue
             }
-            guard ConfigurationKey.all[key]?.origin != .file else {
+            guard ConfigurationKey.all[key]?.traits.contains(.file) != true else {
                 reading.misplaced.append(option)
                 continue
             }

@@ -72,9 +72,6 @@ struct ServerConfigurationParser {
 
     private mutating func read(_ entry: PropertiesFile.Entry) {
         let key = entry.key.hasPrefix("zookeeper.") ? String(entry.key.dropFirst(10)) : entry.key
-        var entry = entry
-        let row = ConfigurationKey.all[key]
-        if row?.isJavaNumber ?? false { entry.value = JavaNumber.decimal(entry.value) }
         if Membership.isKey(key) {
             // An entry with the prefix `zookeeper.`, or an option of the process, does not define a
             // member.
@@ -83,7 +80,7 @@ struct ServerConfigurationParser {
             }
             return
         }
-        if let row { return row.read(&self, entry) }
+        if let row = ConfigurationKey.all[key] { return row.read(&self, entry) }
         if readAccessFamily(key, entry) || readTLSFamily(key, entry) { return }
         if let reason = KnownKeys.reasonForNoEffect(key) {
             return withoutEffect[reason, default: []].append(entry)

@@ -255,6 +255,11 @@ def test_the_generated_reference_is_current(name):
     assert (reference.FOLDER / name).read_text().splitlines() == reference.current(name).splitlines(), "type 'make manual'"
 
 
+@pytest.mark.parametrize("name", reference.FILES)
+def test_the_generated_files_are_current(name):
+    assert (places.ROOT / name).read_text() == reference.FILES[name](), "type 'make manual'"
+
+
 def test_metrics_that_need_a_condition_are_described():
     """Three new servers do not show them, so their names come from the sources. An interpolation counts as `*`."""
     sources = "".join(file.read_text() for file in (places.ROOT / "Sources/Server").rglob("*.swift"))

@@ -2,6 +2,7 @@
 
 import AviaryRecords
 import Configuration
+import Formats
 import Testing
 
 private func parse(_ lines: String) -> (ServerConfiguration, [ConfigurationProblem]) {
@@ -182,4 +183,15 @@ func `a member line with the prefix zookeeper is ignored with a warning`(_ line:
 @Test func `a typing error in the number of a member is an error`() {
     #expect(parse("server.1a=h:1:2").1.map(\.severity) == [.error])
     #expect(parse("server.realms=X").1.map(\.severity) == [.error])
+}
+
+@Test func `each key has a meaning, and the default that the manual names`() {
+    for key in KnownKeys.json["keys"]?.elements ?? [] {
+        let name = key["name"]?.string ?? ""
+        #expect(key["meaning"]?.string?.hasSuffix(".") == true, "\(name)")
+        // A default in words has spaces.
+        guard let value = key["default"]?.string, !value.contains(" ") else { continue }
+        let (configuration, problems) = parse("\(name)=\(value)")
+        #expect(configuration == parse("").0 && problems.isEmpty, "\(name)=\(value)")
+    }
 }

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import ServerCore
@@ -15,7 +16,7 @@ struct EarlyWarningTests {
     @Test func `an answer near jute maxbuffer, once until it was smaller for a while`() throws {
         let server = try StandaloneServer {
             $0.tracing.warnsAhead = true
-            $0.requestSizeMax = 200_000
+            $0.keys.requestSizeMax = 200_000
         }
         let client = try server.client()
         try client.create("/a", Array(repeating: 1, count: 149_000))
@@ -39,7 +40,7 @@ struct EarlyWarningTests {
     @Test func `a list of children before any client reads it, and again after a start`() throws {
         func adjust(_ settings: inout ReplicaSettings) {
             settings.tracing.warnsAhead = true
-            settings.requestSizeMax = 100_000
+            settings.keys.requestSizeMax = 100_000
         }
         let server = try StandaloneServer { adjust(&$0) }
         let client = try server.client()
@@ -64,7 +65,7 @@ struct EarlyWarningTests {
     @Test func `a change that will notify very many clients`() throws {
         let server = try StandaloneServer {
             $0.tracing.warnsAhead = true
-            $0.connectionsPerAddressMax = 0
+            $0.keys.connectionsPerAddressMax = 0
         }
         let first = try server.client()
         try first.create("/small")
@@ -87,7 +88,7 @@ struct EarlyWarningTests {
     @Test func `a znode that grows while many clients watch it all the time`() throws {
         let server = try StandaloneServer {
             $0.tracing.warnsAhead = true
-            $0.connectionsPerAddressMax = 0
+            $0.keys.connectionsPerAddressMax = 0
         }
         let writer = try server.client()
         try writer.create("/a")

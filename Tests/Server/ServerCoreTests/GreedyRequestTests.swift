@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Simulation
 import Storage
 import Testing
@@ -82,7 +83,7 @@ struct GreedyRequestTests {
     // MARK: Transactions
 
     @Test func `the close of a session with too many ephemerals does not list them`() throws {
-        let server = try StandaloneServer { $0.requestSizeMax = 4096 }
+        let server = try StandaloneServer { $0.keys.requestSizeMax = 4096 }
         let owner = try server.client()
         for number in 0..<200 {
             let path = Path("/\(String(repeating: "e", count: 66))\(100 + number)")
@@ -116,8 +117,8 @@ struct GreedyRequestTests {
 
     @Test func `the additional size of a transaction can be configured`() throws {
         let server = try StandaloneServer {
-            $0.requestSizeMax = 4096
-            $0.packetSizeMax = 5120
+            $0.keys.requestSizeMax = 4096
+            $0.keys.requestSizeExtra = 1024
         }
         let client = try server.client()
         try prove(35, client)
@@ -131,7 +132,7 @@ struct GreedyRequestTests {
     @Test func `a transaction that is too large for followers is refused before it is proposed`()
         throws
     {
-        let server = try StandaloneServer { $0.requestSizeMax = 4096 }
+        let server = try StandaloneServer { $0.keys.requestSizeMax = 4096 }
         let client = try server.client()
         try prove(90, client)
         try client.create("/a")

@@ -10,7 +10,7 @@ struct LimitTests {
     private func server(
         _ adjust: @escaping (inout LimitConfiguration) -> Void
     ) throws -> StandaloneServer {
-        try StandaloneServer { adjust(&$0.limits) }
+        try StandaloneServer { adjust(&$0.keys.limits) }
     }
 
     // MARK: Number
@@ -20,8 +20,8 @@ struct LimitTests {
         _ perAddressMax: Int, _ allMax: Int
     ) throws {
         let server = try StandaloneServer {
-            $0.connectionsPerAddressMax = perAddressMax
-            $0.connectionsMax = allMax
+            $0.keys.connectionsPerAddressMax = perAddressMax
+            $0.keys.connectionsMax = allMax
         }
         let clients = try (0..<3).map { _ in try server.client() }
         #expect(try server.word("srvr").contains("Mode: standalone"))

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Storage
 import Testing
 
@@ -30,7 +31,7 @@ private final class Follower {
         quorum.reconfigEnabled = true
         var settings = ReplicaSettings(
             server: ServerID(1), quorum: quorum, membership: membership)
-        settings.reconfigEnabled = true
+        settings.keys.reconfigEnabled = true
         settings.lastSeenMembership = lastSeen
         self.replica = Replica(settings: settings, disk: disk, seed: 1, now: time)
         replica.start(time)

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import ServerCore
@@ -72,7 +73,7 @@ struct MetricsTests {
     }
 
     @Test func `created and deleted TTL znodes are counted, also in a multi`() throws {
-        let server = try StandaloneServer { $0.reapingIntervalMilliseconds = 1000 }
+        let server = try StandaloneServer { $0.keys.reapingInterval = 1000 }
         let client = try server.client()
         try client.createTTL("/a", milliseconds: 100)
         try client.createTTL("/b", milliseconds: 100_000)

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Simulation
 import Testing
 import Tree
@@ -14,7 +15,7 @@ struct QuotaLimitTests {
         limits: String, isEnforced: Bool = true
     ) throws -> (StandaloneServer, RawClient) {
         let server = try StandaloneServer(SimulatedFileSystem()) {
-            $0.enforcesQuotas = isEnforced
+            $0.keys.enforcesQuotas = isEnforced
         }
         let client = try server.client()
         try client.create("/q", [1, 2, 3, 4, 5])
@@ -123,7 +124,7 @@ struct QuotaLimitTests {
     ) throws {
         let text = QuotaLimitTests.garbage[number]
         let disk = SimulatedFileSystem()
-        let first = try StandaloneServer(disk) { $0.enforcesQuotas = true }
+        let first = try StandaloneServer(disk) { $0.keys.enforcesQuotas = true }
         let client = try first.client()
         try client.create("/q", bytes(3))
         try client.create("/zookeeper/quota/q")
@@ -146,11 +147,11 @@ struct QuotaLimitTests {
             #expect(server.fatal == nil)
         }
         try check(first)
-        try check(StandaloneServer(disk) { $0.enforcesQuotas = true })
+        try check(StandaloneServer(disk) { $0.keys.enforcesQuotas = true })
         // The text must also do no harm in a snapshot without a log, and in a leader's snapshot.
         _ = try first.download()
-        try check(StandaloneServer(disk) { $0.enforcesQuotas = true })
-        let learner = try StandaloneServer { $0.enforcesQuotas = true }
+        try check(StandaloneServer(disk) { $0.keys.enforcesQuotas = true })
+        let learner = try StandaloneServer { $0.keys.enforcesQuotas = true }
         learner.replica.loadSnapshot(first.replica.snapshotStream(), first.replica.lastZxid)
         try check(learner)
     }
@@ -160,7 +161,7 @@ struct QuotaLimitTests {
     {
         for isEnforced in [false, true] {
             let disk = SimulatedFileSystem()
-            let first = try StandaloneServer(disk) { $0.enforcesQuotas = isEnforced }
+            let first = try StandaloneServer(disk) { $0.keys.enforcesQuotas = isEnforced }
             let client = try first.client()
             try client.create("/q")
             try client.create("/zookeeper/quota/q")

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import ServerCore
 import Testing
 
@@ -121,8 +122,8 @@ struct RareReadTests {
 
     @Test func `the settings limit the reads of a multiRead, and its answer`() throws {
         let server = try StandaloneServer {
-            $0.multiReadCountMax = 3
-            $0.multiReadSizeMax = 2500
+            $0.keys.multiReadCountMax = 3
+            $0.keys.multiReadSizeMax = 2500
         }
         let client = try server.client()
         try client.create("/big", Array(repeating: 7, count: 1000))

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Simulation
 import Testing
 
@@ -11,7 +12,7 @@ struct ReapingTests {
         _ adjust: (inout ReplicaSettings) -> Void = { _ in }
     ) throws -> (StandaloneServer, RawClient) {
         let server = try StandaloneServer(SimulatedFileSystem()) { settings in
-            settings.reapingIntervalMilliseconds = 1000
+            settings.keys.reapingInterval = 1000
             adjust(&settings)
         }
         return (server, try server.client())
@@ -60,7 +61,7 @@ struct ReapingTests {
     }
 
     @Test func `a container that never had a child is deleted after the configured time`() throws {
-        let (server, client) = try server { $0.containerNeverUsedMilliseconds = 5000 }
+        let (server, client) = try server { $0.keys.containerNeverUsedInterval = 5000 }
         try client.create("/c", flags: 4, type: .createContainer)
         server.pass(5000)
         #expect(try client.has("/c"))
@@ -84,7 +85,7 @@ struct ReapingTests {
     }
 
     @Test func `the number of deletions in a minute is limited`() throws {
-        let (server, client) = try server { $0.reapedPerMinuteMax = 60 }
+        let (server, client) = try server { $0.keys.reapedPerMinuteMax = 60 }
         for number in 0..<20 {
             #expect(try client.createTTL(Path("/t\(number)"), milliseconds: 1).error == .ok)
         }
@@ -106,7 +107,7 @@ struct ReapingTests {
         #expect(try client.createTTL("/t-", milliseconds: 2000, flags: 6).error == .ok)
         try client.create("/c", flags: 4, type: .createContainer)
         try client.create("/c/child")
-        let second = try StandaloneServer(disk) { $0.reapingIntervalMilliseconds = 1000 }
+        let second = try StandaloneServer(disk) { $0.keys.reapingInterval = 1000 }
         let other = try second.client()
         #expect(try other.has("/t-0000000000") && other.has("/c"))
         try other.delete("/c/child")
@@ -154,7 +155,7 @@ struct ReapingTests {
     }
 
     @Test func `without extended types there are containers but no TTL znodes`() throws {
-        let server = try StandaloneServer { $0.extendedTypesEnabled = false }
+        let server = try StandaloneServer { $0.keys.extendedTypesEnabled = false }
         let client = try server.client()
         #expect(try client.createTTL("/t", milliseconds: 5).error == .unimplemented)
         #expect(!client.isClosed)

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import Quorum
@@ -19,7 +20,7 @@ import Testing
     @Test func `a leader gives up its leadership and continues in the next epoch`() throws {
         let server = try StandaloneServer { settings in
             settings.server = ServerID(1)
-            settings.standaloneEnabled = false
+            settings.keys.standaloneEnabled = false
             settings.quorum = QuorumSettings(myID: ServerID(1))
             let place = Endpoint(host: "here", port: 1)
             settings.membership = Membership(

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Quorum
 import Testing
 
@@ -27,7 +28,7 @@ struct SessionEndTests {
     private func leader() throws -> StandaloneServer {
         let server = try StandaloneServer { settings in
             settings.server = ServerID(1)
-            settings.standaloneEnabled = false
+            settings.keys.standaloneEnabled = false
             settings.quorum = QuorumSettings(myID: ServerID(1))
             let members = [(1, MemberRole.participant), (2, .observer)].map { number, role in
                 let place = Endpoint(host: "here", port: UInt16(number))

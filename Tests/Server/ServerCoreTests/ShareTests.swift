@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import ServerCore
@@ -152,7 +153,7 @@ struct ShareTests {
     }
 
     @Test func `a delayed session stays alive, and top shows its delay`() throws {
-        let crowd = try Crowd { $0.sessionTimeoutMillisecondsMax = 6000 }
+        let crowd = try Crowd { $0.keys.sessionTimeoutMax = 6000 }
         let (heavy, silent) = (try crowd.clients(1, at: 1), try crowd.clients(1, at: 2))
         crowd.read(100, heavy)
         crowd.server.pass(15_000)

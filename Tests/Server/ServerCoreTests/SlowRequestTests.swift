@@ -87,7 +87,7 @@ struct SlowRequestTests {
     }
 
     @Test func `a request that the server does not take because of others`() throws {
-        let server = try server { $0.limits.requestsMax = 1 }
+        let server = try server { $0.keys.limits.requestsMax = 1 }
         let (first, second) = (try server.client(), try server.client())
         server.isDiskHeld = true
         send(first, .create, "/a")

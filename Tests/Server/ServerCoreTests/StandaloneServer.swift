@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Quorum
 import Storage
 import Testing
@@ -46,8 +47,8 @@ final class StandaloneServer {
         self.disk = try SimulatedReplicaDisk(fileSystem)
         var settings = ReplicaSettings(
             server: ServerID(0), quorum: nil, membership: Membership(version: 0, members: []))
-        settings.extendedTypesEnabled = true
-        settings.sessionTimeoutMillisecondsMax = 1_000_000_000
+        settings.keys.extendedTypesEnabled = true
+        settings.keys.sessionTimeoutMax = 1_000_000_000
         settings.fourLetterWords = FourLetterWords.Whitelist("*")
         adjust(&settings)
         self.replica = Replica(

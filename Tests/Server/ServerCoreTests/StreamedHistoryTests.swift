@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Quorum
 import Testing
 import Tree
@@ -15,7 +16,7 @@ struct StreamedHistoryTests {
         let disk = try PreparedDisk()
         try disk.writeSnapshot(last, ["/old"])
         leader = try ScriptedLeader(disk.fileSystem) {
-            $0.readOnlyModeEnabled = true
+            $0.keys.readOnlyModeEnabled = true
             $0.quorum?.snapshotPartSize = 1
             $0.quorum?.pendingSizeMax = 1
         }

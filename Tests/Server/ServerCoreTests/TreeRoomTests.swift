@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Simulation
 import Testing
 import Tree
@@ -16,7 +17,7 @@ struct TreeRoomTests {
 
     @Test(arguments: [false, true])
     func `a lasting shortage refuses growth, and a burst does not`(isNewer: Bool) throws {
-        let server = try StandaloneServer { $0.sendsNewerErrorCodes = isNewer }
+        let server = try StandaloneServer { $0.keys.sendsNewerErrorCodes = isNewer }
         let client = try server.client()
         measure(server, free: 1 << 20)
         measure(server, free: -1, times: 4)

@@ -44,19 +44,16 @@
 {{- define "aviary.live" -}}
 {{- $v := .Values }}
 {{- if ternary (empty (or $v.image.tag $v.image.digest)) $v.liveSettings (not (kindIs "bool" $v.liveSettings)) }}
-{{- $least := dict "maxClientCnxns" -1 "maxCnxns" -1 "minSessionTimeout" -1 "maxSessionTimeout" -1 "snapSizeLimitInKb" -1
-  "autopurge.snapRetainCount" -1 "largeRequestThreshold" -1 "multiRead.maxOps" -1 "multiRead.maxResponseBytes" -1 "snapCount" 1
-  "globalOutstandingLimit" 1 "aviary.leaderTimeoutMs" 0 "requestThrottleLimit" 0 "throttledOpWaitTime" 0 "largeRequestMaxBytes" 0
-  "connectionMaxTokens" 0 "connectionTokenFillTime" 0 "connectionTokenFillCount" 0 }}
-{{- $forms := dict "autopurge.purgeInterval" `^(?i)(-1|\d{1,9}(ms|[smhd])?)$` "enforceQuota" "^(?i)(true|false)$" "audit.enable" ""
-  "4lw.commands.whitelist" "" "superUser" "" "X509AuthenticationProvider.superUser" "" }}
+{{- $keys := .Files.Get "live-keys.json" | fromJson }}
+{{- $least := $keys.least }}
+{{- $forms := $keys.forms }}
 {{- $config := include "aviary.config" . | fromYaml }}
 {{- $live := dict }}
 {{- range $key, $value := $config }}
 {{- if and $value (not (hasPrefix "0x" $value)) (or (hasKey $least $key) (hasKey $forms $key)) }}
 {{- $isGood := regexMatch (get $forms $key) $value }}
 {{- if hasKey $least $key }}
-{{- $isGood = and (regexMatch `^-?\d{1,10}$` $value) (ge (int64 $value) (get $least $key)) (le (int64 $value) 2147483647) }}
+{{- $isGood = and (regexMatch `^-?\d{1,10}$` $value) (ge (int64 $value) (int64 (get $least $key))) (le (int64 $value) 2147483647) }}
 {{- end }}
 {{- if not $isGood }}{{ fail (printf "\n\n- config: %s is no value for %s" $value $key) }}{{ end }}
 {{- $_ := set $live (include "aviary.variable" $key) $value }}

@@ -1,44 +1,24 @@
 /// The settings of zoo.cfg for authentication and permissions: schemes, super users, SASL logins,
 /// and how clients must authenticate before they are served.
 package struct AccessConfiguration: Equatable, Sendable {
-    /// Whether all permission checks are off (`skipACL=yes`).
     package var skipsACLs = false
-    /// Whether the `digest` scheme exists (`DigestAuthenticationProvider.enabled`).
     package var digestEnabled = true
-    /// The hash in digest identities (`DigestAuthenticationProvider.digestAlg`).
     package var digestAlgorithm = DigestAlgorithm.sha1
-    /// The digest identity with all permissions, `super:hash`
-    /// (`DigestAuthenticationProvider.superDigest`).
     package var superDigest: String?
     /// The additional authentication schemes (`authProvider`).
     package var providers: Set<AuthenticationProvider> = []
-    /// The JAAS file with the users that can log in with SASL (`java.security.auth.login.config`).
     package var loginFile: String?
-    /// The section of that file for clients of this server (`sasl.serverconfig`); nil is `Server`.
     package var loginSection: String?
     /// The settings for the sections of that file that use Kerberos.
     package var kerberos = KerberosConfiguration()
-    /// The SASL users with all permissions (`superUser`).
     package var superUsers: [String] = []
-    /// The subject of the certificate whose owner has all permissions
-    /// (`X509AuthenticationProvider.superUser`).
     package var certificateSuperUser: String?
-    /// The password of the SASL user `super`, which replaces the one in the login file
-    /// (`SASLAuthenticationProvider.superPassword`).
     package var superPassword: String?
-    /// Whether a client continues without a login after its login has failed
-    /// (`allowSaslFailedClients`).
     package var allowsFailedLogins = false
-    /// Whether clients need a credential of one of `enforcedSchemes` (`enforce.auth.enabled`).
     package var enforced = false
-    /// The schemes for `enforced`, in the order of the file (`enforce.auth.schemes`).
     package var enforcedSchemes: [String] = []
-    /// Whether every client must log in with SASL (`sessionRequireClientSASLAuth`).
     package var requiresLogin = false
-    /// Whether a super user needs no credential of the required schemes (`aviary.admitSuperUser`).
     package var admitsSuperUser = false
-    /// The names that a client may give for this ensemble (`ensembleAuthName`); an empty list
-    /// accepts every name.
     package var ensembleNames: [String] = []
 
     package init() {}

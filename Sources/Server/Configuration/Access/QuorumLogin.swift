@@ -6,15 +6,10 @@
 /// passwords (`enableSasl`), then all log in when they dial (`learnerRequireSasl`), then all
 /// require a login (`serverRequireSasl`).
 package struct QuorumLogin: Equatable, Sendable {
-    /// Whether servers can log in at all (`quorum.auth.enableSasl`).
     package var isEnabled = false
-    /// Whether this server logs in when it dials (`quorum.auth.learnerRequireSasl`).
     package var logsIn = false
-    /// Whether a server that dials this one must log in (`quorum.auth.serverRequireSasl`).
     package var isDemanded = false
-    /// The section of the login file with the user and password of this server.
     package var learnerSection = "QuorumLearner"
-    /// The section of the login file with the users that may dial this server.
     package var serverSection = "QuorumServer"
 
     package init() {}

@@ -2,17 +2,11 @@
 ///
 /// They have an effect only if the JAAS file uses Kerberos.
 package struct KerberosConfiguration: Equatable, Sendable {
-    /// The path of krb5.conf (`java.security.krb5.conf`); nil for the default of the library.
     package var file: String?
-    /// The rules that make a short name of a principal (`security.auth_to_local`).
     package var rules = "DEFAULT"
-    /// Whether ids lack the host (`kerberos.removeHostFromPrincipal`).
     package var removesHost = false
-    /// Whether ids lack the realm (`kerberos.removeRealmFromPrincipal`).
     package var removesRealm = false
-    /// The principal of the servers that this one dials (`quorum.auth.kerberos.servicePrincipal`).
     package var servicePrincipal = "zkquorum/localhost"
-    /// Whether the hosts of members are aliases (`kerberos.canonicalizeHostNames`).
     package var canonicalizesHosts = false
     /// The principals of non-members that may connect as servers (`aviary.kerberos.peers`); nil for
     /// the default.
@@ -24,18 +18,24 @@ package struct KerberosConfiguration: Equatable, Sendable {
 extension ConfigurationKey {
     /// Kerberos, for clients and between servers.
     static let ofKerberos: [ConfigurationKey] = [
-        .text("java.security.krb5.conf", \.access.kerberos.file, .bareProperty),
-        .text("security.auth_to_local", \.access.kerberos.rules),
+        .optionalText("java.security.krb5.conf", \.access.kerberos.file, .bare)
+            .means("The path of krb5.conf.", default: "that of the Kerberos library"),
+        .text("security.auth_to_local", \.access.kerberos.rules)
+            .means("The rules that make a short name of a principal."),
         // Apache ZooKeeper takes `TRUE` for false here, and the ids in stored ACLs depend on that.
-        ConfigurationKey("kerberos.removeHostFromPrincipal") {
-            $0.configuration.access.kerberos.removesHost = $1.value.trimmed == "true"
-        },
-        ConfigurationKey("kerberos.removeRealmFromPrincipal") {
-            $0.configuration.access.kerberos.removesRealm = $1.value.trimmed == "true"
-        },
-        .lenientFlag("kerberos.canonicalizeHostNames", \.access.kerberos.canonicalizesHosts),
-        .text("quorum.auth.kerberos.servicePrincipal", \.access.kerberos.servicePrincipal),
-        ConfigurationKey("aviary.kerberos.peers") { parser, entry in
+        .word(
+            "kerberos.removeHostFromPrincipal", \.access.kerberos.removesHost, "false", or: "true"
+        )
+        .means("Whether a client's id lacks the host of its principal."),
+        .word(
+            "kerberos.removeRealmFromPrincipal", \.access.kerberos.removesRealm, "false", or: "true"
+        )
+        .means("Whether a client's id lacks the realm of its principal."),
+        .flag("kerberos.canonicalizeHostNames", \.access.kerberos.canonicalizesHosts, .java)
+            .means("Whether the members' hosts are aliases of those in their principals."),
+        .text("quorum.auth.kerberos.servicePrincipal", \.access.kerberos.servicePrincipal)
+            .means("The principal of the servers that this one dials."),
+        .custom("aviary.kerberos.peers", \.access.kerberos.peers, "list") { parser, entry in
             let names = entry.value.trimmed.items.filter { !$0.isEmpty }
             let peers = names.compactMap { KerberosPrincipal($0) }
             guard peers.count == names.count else {
@@ -44,6 +44,6 @@ extension ConfigurationKey {
                         + "as backup@EXAMPLE.COM,zookeeper/*@EXAMPLE.COM", entry)
             }
             parser.configuration.access.kerberos.peers = peers
-        },
+        }.means("The principals of non-members that may log in as servers."),
     ]
 }

@@ -3,37 +3,50 @@
 extension ConfigurationKey {
     /// Authentication and permissions, for clients and between servers.
     static let ofAccess: [ConfigurationKey] = [
-        ConfigurationKey("skipACL") {
-            $0.configuration.access.skipsACLs = $1.value.trimmed == "yes"
-        },
-        .text("DigestAuthenticationProvider.superDigest", \.access.superDigest),
-        .lenientFlag("DigestAuthenticationProvider.enabled", \.access.digestEnabled),
-        ConfigurationKey("DigestAuthenticationProvider.digestAlg") {
+        .word("skipACL", \.access.skipsACLs, "no", or: "yes")
+            .means("Whether all permission checks are off."),
+        .optionalText("DigestAuthenticationProvider.superDigest", \.access.superDigest, .live)
+            .means("The digest identity with all permissions, as `super:HASH`."),
+        .flag("DigestAuthenticationProvider.enabled", \.access.digestEnabled, .java)
+            .means("Whether the scheme `digest` exists."),
+        .custom("DigestAuthenticationProvider.digestAlg", \.access.digestAlgorithm, "text") {
             $0.readDigestAlgorithm($1.value.trimmed, $1)
-        },
-        ConfigurationKey("java.security.auth.login.config", .bareProperty) {
+        }
+        .means("The hash of digests: MD5, SHA1, SHA256, SHA384 or SHA512.", default: "SHA1"),
+        .custom("java.security.auth.login.config", \.access.loginFile, "text", .bare) {
             $0.configuration.access.loginFile = $0.filePath($1.value.trimmed)
-        },
-        .text("sasl.serverconfig", \.access.loginSection),
-        ConfigurationKey("superUser") {
+        }
+        .means("The JAAS file, for SASL logins."),
+        .optionalText("sasl.serverconfig", \.access.loginSection)
+            .means("The JAAS section for the logins of clients.", default: "the section Server"),
+        .custom("superUser", \.access.superUsers, "text", .live) {
             $0.configuration.access.superUsers.append($1.value.trimmed)
-        },
-        .text("SASLAuthenticationProvider.superPassword", \.access.superPassword),
-        ConfigurationKey("ensembleAuthName") {
-            $0.configuration.access.ensembleNames = $1.value.trimmed.items
-        },
-        ConfigurationKey("enforce.auth.schemes") {
-            $0.configuration.access.enforcedSchemes = $1.value.trimmed.items
-        },
-        .lenientFlag("enforce.auth.enabled", \.access.enforced),
-        .lenientFlag("sessionRequireClientSASLAuth", \.access.requiresLogin),
-        .lenientFlag("allowSaslFailedClients", \.access.allowsFailedLogins),
-        .flag("aviary.admitSuperUser", \.access.admitsSuperUser),
-        .flag("quorum.auth.enableSasl", \.quorumLogin.isEnabled),
-        .flag("quorum.auth.learnerRequireSasl", \.quorumLogin.logsIn),
-        .flag("quorum.auth.serverRequireSasl", \.quorumLogin.isDemanded),
-        .text("quorum.auth.learner.saslLoginContext", \.quorumLogin.learnerSection),
-        .text("quorum.auth.server.saslLoginContext", \.quorumLogin.serverSection),
+        }
+        .means("A SASL user with all permissions."),
+        .optionalText("SASLAuthenticationProvider.superPassword", \.access.superPassword, .live)
+            .means("The password of the SASL user `super`, in place of that in the JAAS file."),
+        .list("ensembleAuthName", \.access.ensembleNames)
+            .means("The names that a client may give for this ensemble.", default: "any name"),
+        .list("enforce.auth.schemes", \.access.enforcedSchemes)
+            .means("The schemes that count for `enforce.auth.enabled`."),
+        .flag("enforce.auth.enabled", \.access.enforced, .java)
+            .means("Whether each client needs a credential of one of `enforce.auth.schemes`."),
+        .flag("sessionRequireClientSASLAuth", \.access.requiresLogin, .java)
+            .means("Whether each client must log in with SASL."),
+        .flag("allowSaslFailedClients", \.access.allowsFailedLogins, .java)
+            .means("Whether a client stays connected after its login has failed."),
+        .flag("aviary.admitSuperUser", \.access.admitsSuperUser)
+            .means("Whether the administrator needs no login of the required schemes."),
+        .flag("quorum.auth.enableSasl", \.quorumLogin.isEnabled)
+            .means("Whether servers can log in to each other."),
+        .flag("quorum.auth.learnerRequireSasl", \.quorumLogin.logsIn)
+            .means("Whether this server logs in when it dials another."),
+        .flag("quorum.auth.serverRequireSasl", \.quorumLogin.isDemanded)
+            .means("Whether a server that dials this one must log in."),
+        .text("quorum.auth.learner.saslLoginContext", \.quorumLogin.learnerSection)
+            .means("The JAAS section with this server's own login."),
+        .text("quorum.auth.server.saslLoginContext", \.quorumLogin.serverSection)
+            .means("The JAAS section with the users that may dial this server."),
     ]
 }
 

@@ -4,33 +4,18 @@ import AviaryRecords
 
 /// The settings of zoo.cfg for the AdminServer.
 package struct AdminConfiguration: Equatable, Sendable {
-    /// Whether the AdminServer runs (`admin.enableServer`).
     package var isEnabled = true
-    /// The address where it listens; nil is all addresses (`admin.serverAddress`).
     package var address: String?
-    /// The port (`admin.serverPort`).
     package var port: UInt16 = 8080
-    /// The beginning of the paths of all commands (`admin.commandURL`).
     package var commandURL = "/commands"
-    /// The milliseconds after which an idle connection is closed (`admin.idleTimeout`).
     package var idleTimeout: Int64 = 30_000
-    /// The least milliseconds between two snapshots, and between two restores
-    /// (`admin.rateLimiterIntervalInMS`).
     package var rateLimitMilliseconds: Int64 = 300_000
-    /// Whether clients may take snapshots (`admin.snapshot.enabled`).
     package var isSnapshotEnabled = true
-    /// Whether clients may restore snapshots (`admin.restore.enabled`).
     package var isRestoreEnabled = true
-    /// Whether the client's address comes from the header `X-Forwarded-For` of a proxy
-    /// (`IPAuthenticationProvider.usexforwardedfor`).
     package var trustsForwardedFor = false
-    /// Whether the port accepts both plain connections and TLS (`admin.portUnification`).
     package var isUnified = false
-    /// Whether the port accepts only TLS (`admin.forceHttps`).
     package var needsTLS = false
-    /// Whether clients must show a certificate (`admin.needClientAuth`).
     package var needsClientCertificate = false
-    /// Whether the ACL of `/` names administrators also on a secured server (`aviary.adminByRootACL`).
     package var trustsRootACL = false
 
     package init() {}
@@ -38,30 +23,17 @@ package struct AdminConfiguration: Equatable, Sendable {
 
 /// The settings of zoo.cfg for the Prometheus endpoint.
 package struct MetricsConfiguration: Equatable, Sendable {
-    /// Whether the endpoint exists.
-    ///
-    /// It does if `metricsProvider.className` names the class for Prometheus.
     package var isEnabled = false
-    /// The address where it listens; nil is all addresses (`metricsProvider.httpHost`).
     package var address: String?
     /// The port (`metricsProvider.httpPort`).
     package var port: UInt16 { namedPort ?? 7000 }
-    /// The value of `metricsProvider.httpPort`; nil without that key.
     var namedPort: UInt16?
-    /// The port with TLS; nil if there is none (`metricsProvider.httpsPort`).
-    ///
-    /// If it is the same as the other one, that port accepts both.
     package var securePort: UInt16?
     /// Its keys and certificates (`metricsProvider.ssl.…`).
     package var tls = TLSSettings()
-    /// Whether callers must show a certificate (`metricsProvider.ssl.need.client.auth`).
     package var needsCertificate = true
-    /// Whether they are asked for one otherwise (`metricsProvider.ssl.want.client.auth`).
     package var wantsCertificate = true
-    /// Whether the metrics include figures of the process, some with the names of a JVM
-    /// (`metricsProvider.exportJvmInfo`).
     package var exportsProcess = true
-    /// The port with the names of the JMX exporter; nil if there is none (`aviary.jmxExporter`).
     package var jmxExporter: JMXExporter?
 
     /// Whether a port accepts plain connections.
@@ -73,42 +45,72 @@ package struct MetricsConfiguration: Equatable, Sendable {
 extension ConfigurationKey {
     /// The HTTP ports, and what is recorded about clients.
     static let ofAdministration: [ConfigurationKey] = [
-        .lenientFlag("admin.enableServer", \.admin.isEnabled),
-        .text("admin.serverAddress", \.admin.address),
-        .javaNumber("admin.serverPort", .ports) {
-            $0.admin.port = UInt16(truncatingIfNeeded: $1)
-        },
-        ConfigurationKey("admin.commandURL") { $0.readCommandURL($1.value.trimmed, $1) },
-        .javaNumber("admin.idleTimeout", .fromZero) { $0.admin.idleTimeout = $1 },
-        .number("admin.rateLimiterIntervalInMS", .fromZero) { $0.admin.rateLimitMilliseconds = $1 },
-        .lenientFlag("admin.snapshot.enabled", \.admin.isSnapshotEnabled),
-        .lenientFlag("admin.restore.enabled", \.admin.isRestoreEnabled),
-        .lenientFlag("admin.portUnification", \.admin.isUnified),
-        .lenientFlag("admin.forceHttps", \.admin.needsTLS),
-        .lenientFlag("admin.needClientAuth", \.admin.needsClientCertificate),
-        .flag(AdminConfiguration.rootACLKey, \.admin.trustsRootACL),
-        .lenientFlag(
-            "IPAuthenticationProvider.usexforwardedfor", \.admin.trustsForwardedFor),
-        .lenientFlag("audit.enable", \.isAudited),
-        .flag("aviary.recordClients", \.recordsClients),
-        .flag("aviary.keeperExtensions", \.hasKeeperExtensions),
-        .text("aviary.zone", \.zone),
-        ConfigurationKey(AdvertisedAddresses.key) { $0.readAdvertised($1.value.trimmed, $1) },
-        .number("aviary.ioThreads", 0...64) { $0.ioThreadCount = Int($1) },
-        .number("aviary.slowRequestMs", .fromZero) { $0.slowRequestMilliseconds = $1 },
-        ConfigurationKey("aviary.otlpEndpoint") { $0.readCollector($1.value.trimmed, $1) },
-        ConfigurationKey("metricsProvider.className") { $0.readProvider($1.value.trimmed, $1) },
-        ConfigurationKey("aviary.jmxExporter") { $0.readJMXExporter($1.value.trimmed, $1) },
-        .text("metricsProvider.httpHost", \.metrics.address),
-        .number("metricsProvider.httpPort", .ports) {
-            $0.metrics.namedPort = UInt16(truncatingIfNeeded: $1)
-        },
-        .number("metricsProvider.httpsPort", -1...65535) {
-            $0.metrics.securePort = UInt16(exactly: $1)
-        },
-        .lenientFlag("metricsProvider.ssl.need.client.auth", \.metrics.needsCertificate),
-        .lenientFlag("metricsProvider.ssl.want.client.auth", \.metrics.wantsCertificate),
-        .lenientFlag("metricsProvider.exportJvmInfo", \.metrics.exportsProcess),
+        .flag("admin.enableServer", \.admin.isEnabled, .java)
+            .means("Whether the server opens the admin port, for HTTP commands and the console."),
+        .optionalText("admin.serverAddress", \.admin.address)
+            .means("The address of the admin port.", default: "all addresses"),
+        .number("admin.serverPort", \.admin.port, .ports, .java)
+            .means("The admin port."),
+        .custom("admin.commandURL", \.admin.commandURL, "text") {
+            $0.readCommandURL($1.value.trimmed, $1)
+        }
+        .means("The beginning of the paths of all HTTP commands.", default: "/commands"),
+        .number("admin.idleTimeout", \.admin.idleTimeout, .fromZero, .java)
+            .means("The milliseconds after which the admin port closes an idle connection."),
+        .number("admin.rateLimiterIntervalInMS", \.admin.rateLimitMilliseconds, .fromZero)
+            .means("The least time between two snapshots, or two restores, at the admin port."),
+        .flag("admin.snapshot.enabled", \.admin.isSnapshotEnabled, .java)
+            .means("Whether administrators may take snapshots at the admin port."),
+        .flag("admin.restore.enabled", \.admin.isRestoreEnabled, .java)
+            .means("Whether administrators may restore snapshots at the admin port."),
+        .flag("admin.portUnification", \.admin.isUnified, .java)
+            .means("Whether the admin port accepts both plain connections and TLS."),
+        .flag("admin.forceHttps", \.admin.needsTLS, .java)
+            .means("Whether the admin port accepts only TLS."),
+        .flag("admin.needClientAuth", \.admin.needsClientCertificate, .java)
+            .means("Whether callers with TLS must show a certificate at the admin port."),
+        .flag(AdminConfiguration.rootACLKey, \.admin.trustsRootACL)
+            .means("Whether all rights on `/` make an administrator on a secured server too."),
+        .flag("IPAuthenticationProvider.usexforwardedfor", \.admin.trustsForwardedFor, .java)
+            .means("Whether the admin port takes the caller's address from `X-Forwarded-For`."),
+        .flag("audit.enable", \.isAudited, .java, .live)
+            .means("Whether the log names each change and its client."),
+        .flag("aviary.recordClients", \.recordsClients)
+            .means("Whether the server records the addresses and logins of its clients."),
+        .flag("aviary.keeperExtensions", \.hasKeeperExtensions)
+            .means("Whether ClickHouse gets the extensions of its Keeper."),
+        .optionalText("aviary.zone", \.zone)
+            .means("The availability zone that ClickHouse sees."),
+        .choice(AdvertisedAddresses.key, \.advertisedAddresses)
+            .means("Whether watchers of `/zookeeper/config` see the client addresses."),
+        .optional("aviary.ioThreads", \.ioThreadCount, 0...64)
+            .means("The threads for the sockets of clients.", default: "by the cores"),
+        .number("aviary.slowRequestMs", \.slowRequestMilliseconds, .fromZero)
+            .means("The time from which the log explains a request. 0 is never."),
+        .custom("aviary.otlpEndpoint", \.spanCollector, "URL") {
+            $0.readCollector($1.value.trimmed, $1)
+        }
+        .means("The OpenTelemetry collector that gets spans of requests."),
+        .custom("metricsProvider.className", \.metrics.isEnabled, "text") {
+            $0.readProvider($1.value.trimmed, $1)
+        }
+        .means("The full name of PrometheusMetricsProvider opens the metrics port."),
+        .custom("aviary.jmxExporter", \.metrics.jmxExporter, "[HOST:]PORT:RULES") {
+            $0.readJMXExporter($1.value.trimmed, $1)
+        }
+        .means("A port with the metric names of the JMX exporter.", default: "off"),
+        .optionalText("metricsProvider.httpHost", \.metrics.address)
+            .means("The address of the metrics port.", default: "all addresses"),
+        .optional("metricsProvider.httpPort", \.metrics.namedPort, .ports)
+            .means("The metrics port without TLS.", default: "7000, unless httpsPort is set"),
+        .optional("metricsProvider.httpsPort", \.metrics.securePort, -1...65535)
+            .means("The metrics port with TLS. If it equals httpPort, it accepts both."),
+        .flag("metricsProvider.ssl.need.client.auth", \.metrics.needsCertificate, .java)
+            .means("Whether callers with TLS must show a certificate at the metrics port."),
+        .flag("metricsProvider.ssl.want.client.auth", \.metrics.wantsCertificate, .java)
+            .means("Whether the metrics port asks for a certificate that it does not need."),
+        .flag("metricsProvider.exportJvmInfo", \.metrics.exportsProcess, .java)
+            .means("Whether the metrics have figures of the process, some with a JVM's names."),
     ]
 }
 
@@ -129,13 +131,6 @@ extension ServerConfigurationParser {
             return error("admin.commandURL=\(value): a path is needed, such as /commands", entry)
         }
         configuration.admin.commandURL = value.hasSuffix("/") ? String(value.dropLast()) : value
-    }
-
-    fileprivate mutating func readAdvertised(_ value: String, _ entry: PropertiesFile.Entry) {
-        guard let choice = AdvertisedAddresses(rawValue: value.lowercased()) else {
-            return error("\(entry.key)=\(value): it must be auto, always or never", entry)
-        }
-        configuration.advertisedAddresses = choice
     }
 
     fileprivate mutating func readCollector(_ value: String, _ entry: PropertiesFile.Entry) {

@@ -7,7 +7,7 @@ import AviaryJute
 package import AviaryRecords
 
 /// The value of `aviary.advertiseAddresses`.
-package enum AdvertisedAddresses: String, Sendable {
+package enum AdvertisedAddresses: String, CaseIterable, Sendable {
     /// The addresses, unless the connection shows that the client cannot use them.
     case auto
     /// The members as they are stored, as in Apache ZooKeeper.

@@ -1,42 +1,49 @@
 /// A key of zoo.cfg that this server reads.
 ///
-/// This is the only place where a key is listed: the parser, the options of the process and the
-/// hints for typing errors all use these rows. To add a key, add a row to the list of its topic.
+/// This is the only place where a key is declared. The parser, reloads, hints, the manual and the chart
+/// all follow these rows. To add a key, add a row to the list of its topic.
 struct ConfigurationKey: Sendable {
-    /// Where Apache ZooKeeper reads a key.
-    enum Origin: Sendable {
-        /// Only in zoo.cfg.
+    /// What sets a key apart from the usual one, which is also the property `zookeeper.KEY`.
+    enum Trait: Sendable {
+        /// Apache ZooKeeper reads it only in zoo.cfg.
         case file
-        /// In zoo.cfg, or as the property `zookeeper.KEY` of the process.
+        /// Apache ZooKeeper reads it as a property too, but does not turn the line into one.
         case fileOrProperty
-        /// As the property `zookeeper.KEY` of the process. Every such key of zoo.cfg becomes a
-        /// property.
-        case property
-        /// As a property with the name of the key, without the prefix.
-        case bareProperty
+        /// Its property has no prefix.
+        case bare
+        /// It is read as in Java: `0x10` is a number, and every flag except `true` is false.
+        case java
+        /// A running server can change it.
+        case live
     }
 
-    typealias Reader =
-        @Sendable (inout ServerConfigurationParser, PropertiesFile.Entry) -> Void
+    typealias Field<Value> = any WritableKeyPath<ServerConfiguration, Value> & Sendable
+    typealias Reader = @Sendable (inout ServerConfigurationParser, PropertiesFile.Entry) -> Void
 
     let name: String
-    let origin: Origin
-    /// The accepted values, for the manual; nil if only the reader knows them.
-    let values: String?
-    /// Whether its number may have Java's other formats, such as `0x10`.
-    let isJavaNumber: Bool
+    /// The accepted values, in words.
+    let values: String
+    let traits: [Trait]
+    /// The default as a value, or in words; nil if the key is unset by default.
+    var standard: String?
+    var meaning = ""
+    /// Copies the value from the second configuration into the first.
+    var copy: @Sendable (inout ServerConfiguration, ServerConfiguration) -> Void = { _, _ in }
     /// Stores the value, or reports a problem.
     let read: Reader
 
-    init(
-        _ name: String, _ origin: Origin = .property, isJavaNumber: Bool = false,
-        values: String? = nil,
-        read: @escaping Reader
-    ) {
-        self.name = name
-        (self.origin, self.values) = (origin, values)
-        self.isJavaNumber = isJavaNumber
-        self.read = read
+    /// Returns the key with its meaning; `default` replaces the one that follows from its field.
+    func means(_ meaning: String, default standard: String? = nil) -> ConfigurationKey {
+        var key = self
+        key.meaning = meaning
+        key.standard = standard ?? key.standard
+        return key
+    }
+
+    /// Returns the same key under another name.
+    func alias(_ other: String) -> ConfigurationKey {
+        ConfigurationKey(name: other, values: values, traits: traits, copy: copy, read: read)
+            .means("The same as `\(name)`.", default: standard)
     }
 
     /// All keys, by topic.
@@ -51,79 +58,109 @@ struct ConfigurationKey: Sendable {
     static let all = Dictionary(uniqueKeysWithValues: topics.flatMap(\.keys).map { ($0.name, $0) })
 }
 
-// The usual kinds of values.
+// The kinds of values.
 extension ConfigurationKey {
-    typealias Field<Value> = any WritableKeyPath<ServerConfiguration, Value> & Sendable
+    private static let defaults = ServerConfiguration()
 
-    static func text(
-        _ name: String, _ field: Field<String>, _ origin: Origin = .property
-    ) -> ConfigurationKey {
-        ConfigurationKey(name, origin, values: "text") {
+    private init<Value>(
+        _ name: String, _ field: Field<Value>, _ values: String, _ traits: [Trait],
+        _ standard: String? = nil, read: @escaping Reader
+    ) {
+        self.init(name: name, values: values, traits: traits, standard: standard, read: read)
+        copy = { $0[keyPath: field] = $1[keyPath: field] }
+    }
+
+    /// A value with a reader of its own.
+    static func custom<Value>(
+        _ name: String, _ field: Field<Value>, _ values: String, _ traits: Trait...,
+        read: @escaping Reader
+    ) -> Self {
+        Self(name, field, values, traits, read: read)
+    }
+
+    static func text(_ name: String, _ field: Field<String>, _ traits: Trait...) -> Self {
+        Self(name, field, "text", traits, defaults[keyPath: field]) {
             $0.configuration[keyPath: field] = $1.value.trimmed
         }
     }
 
-    static func text(
-        _ name: String, _ field: Field<String?>, _ origin: Origin = .property
-    ) -> ConfigurationKey {
-        ConfigurationKey(name, origin, values: "text") {
-            $0.configuration[keyPath: field] = $1.value.trimmed
+    static func optionalText(_ name: String, _ field: Field<String?>, _ traits: Trait...) -> Self {
+        Self(name, field, "text", traits) { $0.configuration[keyPath: field] = $1.value.trimmed }
+    }
+
+    static func list(_ name: String, _ field: Field<[String]>) -> Self {
+        Self(name, field, "list", []) { $0.configuration[keyPath: field] = $1.value.trimmed.items }
+    }
+
+    static func flag(_ name: String, _ field: Field<Bool>, _ traits: Trait...) -> Self {
+        Self(name, field, "true or false", traits, "\(defaults[keyPath: field])") {
+            let text = $1.value.trimmed
+            let flag = traits.contains(.java) ? $0.lenientFlag(text, $1) : Bool(text.lowercased())
+            guard let flag else { return $0.error("\(name)=\(text): it must be true or false", $1) }
+            $0.configuration[keyPath: field] = flag
         }
     }
 
-    /// A flag that must be `true` or `false`.
-    static func flag(
-        _ name: String, _ field: Field<Bool>, _ origin: Origin = .property
-    ) -> ConfigurationKey {
-        ConfigurationKey(name, origin, values: "true or false") { parser, entry in
-            switch entry.value.trimmed.lowercased() {
-            case "true": parser.configuration[keyPath: field] = true
-            case "false": parser.configuration[keyPath: field] = false
-            default:
-                parser.error(
-                    "\(name)=\(entry.value.trimmed): it must be true or false", entry)
+    /// A flag that keeps its default unless it has exactly the word `other`.
+    static func word(_ name: String, _ field: Field<Bool>, _ usual: String, or other: String)
+        -> Self
+    {
+        Self(name, field, "\(usual) or \(other)", [], usual) {
+            $0.configuration[keyPath: field] =
+                defaults[keyPath: field] != ($1.value.trimmed == other)
+        }
+    }
+
+    static func choice<Value: CaseIterable & RawRepresentable<String> & Sendable>(
+        _ name: String, _ field: Field<Value>
+    ) -> Self {
+        let words = Value.allCases.map(\.rawValue)
+        let values = "\(words.dropLast().joined(separator: ", ")) or \(words.last ?? "")"
+        return Self(name, field, values, [], defaults[keyPath: field].rawValue) {
+            guard let value = Value(rawValue: $1.value.trimmed.lowercased()) else {
+                return $0.error("\(name)=\($1.value.trimmed): it must be \(values)", $1)
             }
+            $0.configuration[keyPath: field] = value
         }
     }
 
-    /// A flag that Java reads: every value except `true` is false.
-    static func lenientFlag(
-        _ name: String, _ field: Field<Bool>, _ origin: Origin = .property
-    ) -> ConfigurationKey {
-        ConfigurationKey(name, origin, values: "true or false") { parser, entry in
-            parser.configuration[keyPath: field] = parser.lenientFlag(entry.value.trimmed, entry)
+    /// A whole number in a range; `stored` returns what the field gets for it.
+    static func number<Value: FixedWidthInteger & Sendable>(
+        _ name: String, _ field: Field<Value>, _ range: ClosedRange<Int64>, _ traits: Trait...,
+        stored: @escaping @Sendable (Int64) -> Int64 = { $0 }
+    ) -> Self {
+        Self(name, field, range.text, traits, "\(defaults[keyPath: field])") {
+            guard let number = $0.number($1, in: range, traits) else { return }
+            $0.configuration[keyPath: field] = Value(truncatingIfNeeded: stored(number))
         }
     }
 
-    /// A whole number in a range.
-    static func number(
-        _ name: String, _ range: ClosedRange<Int64>, _ origin: Origin = .property,
-        isJavaNumber: Bool = false,
-        _ store: @escaping @Sendable (inout ServerConfiguration, Int64) -> Void
-    ) -> ConfigurationKey {
-        ConfigurationKey(
-            name, origin, isJavaNumber: isJavaNumber,
-            values: "\(range.lowerBound) to \(range.upperBound)"
-        ) { parser, entry in
-            guard let value = Int64(entry.value.trimmed), range.contains(value) else {
-                return parser.error(
-                    "\(name)=\(entry.value.trimmed): a number from \(range.lowerBound) to "
-                        + "\(range.upperBound) is needed", entry)
-            }
-            store(&parser.configuration, value)
+    /// The same for a field that can be nil.
+    static func optional<Value: FixedWidthInteger & Sendable>(
+        _ name: String, _ field: Field<Value?>, _ range: ClosedRange<Int64>, _ traits: Trait...,
+        stored: @escaping @Sendable (Int64) -> Int64? = { $0 }
+    ) -> Self {
+        Self(name, field, range.text, traits) {
+            guard let number = $0.number($1, in: range, traits) else { return }
+            $0.configuration[keyPath: field] = stored(number).flatMap { Value(exactly: $0) }
         }
     }
+}
 
-    /// A whole number in a range, in one of Java's formats.
-    static func javaNumber(
-        _ name: String, _ range: ClosedRange<Int64>, _ origin: Origin = .property,
-        _ store: @escaping @Sendable (inout ServerConfiguration, Int64) -> Void
-    ) -> ConfigurationKey {
-        number(name, range, origin, isJavaNumber: true, store)
+extension ServerConfigurationParser {
+    fileprivate mutating func number(
+        _ entry: PropertiesFile.Entry, in range: ClosedRange<Int64>,
+        _ traits: [ConfigurationKey.Trait]
+    ) -> Int64? {
+        let text = (traits.contains(.java) ? JavaNumber.decimal(entry.value) : entry.value).trimmed
+        if let number = Int64(text), range.contains(number) { return number }
+        error("\(entry.key)=\(text): a number from \(range.text) is needed", entry)
+        return nil
     }
 }
 
 extension ClosedRange<Int64> {
+    static let all: ClosedRange<Int64> = .min ... .max
     static let ports: ClosedRange<Int64> = 0...65535
     static let fromZero: ClosedRange<Int64> = 0...Int64(Int32.max)
     static let fromOne: ClosedRange<Int64> = 1...Int64(Int32.max)
@@ -131,4 +168,6 @@ extension ClosedRange<Int64> {
     static let fromMinusOne: ClosedRange<Int64> = -1...Int64(Int32.max)
     static let kilobytes: ClosedRange<Int64> = -1...(Int64.max >> 12)
     static let upToOneDay: ClosedRange<Int64> = 1...86_400_000
+
+    fileprivate var text: String { "\(lowerBound) to \(upperBound)" }
 }

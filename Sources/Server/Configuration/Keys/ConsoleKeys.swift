@@ -14,12 +14,10 @@ package struct ConsoleConfiguration: Equatable, Sendable {
         case off
     }
 
-    /// From where browsers may open it (`aviary.console`).
     package var audience = Audience.loopback
     /// Further names of this server in the address of a browser, in lowercase
     /// (`aviary.console.hosts`).
     package var hosts: [String] = []
-    /// Whether the page can change znodes (`aviary.console.changes`).
     package var allowsChanges = false
 
     package init() {}
@@ -28,16 +26,9 @@ package struct ConsoleConfiguration: Equatable, Sendable {
 extension ConfigurationKey {
     /// The console.
     static let ofConsole: [ConfigurationKey] = [
-        ConfigurationKey("aviary.console") { parser, entry in
-            let value = entry.value.trimmed
-            guard let audience = ConsoleConfiguration.Audience(rawValue: value.lowercased()) else {
-                let names = ConsoleConfiguration.Audience.allCases.map(\.rawValue)
-                    .joined(separator: ", ")
-                return parser.error("aviary.console=\(value): it must be one of \(names)", entry)
-            }
-            parser.configuration.console.audience = audience
-        },
-        ConfigurationKey("aviary.console.hosts") { parser, entry in
+        .choice("aviary.console", \.console.audience)
+            .means("From which machines browsers may open the console."),
+        .custom("aviary.console.hosts", \.console.hosts, "list") { parser, entry in
             let names = entry.value.split(separator: ",").map { String($0).trimmed.lowercased() }
                 .filter { !$0.isEmpty }
             if let wrong = names.first(where: { !isHostName($0) }) {
@@ -46,8 +37,9 @@ extension ConfigurationKey {
                         + "such as zk.example.com, with commas between them", entry)
             }
             parser.configuration.console.hosts = names
-        },
-        .flag("aviary.console.changes", \.console.allowsChanges),
+        }.means("Further host names by which browsers may open the console."),
+        .flag("aviary.console.changes", \.console.allowsChanges)
+            .means("Whether the console can change znodes."),
     ]
 
     private static func isHostName(_ text: String) -> Bool {

@@ -65,10 +65,8 @@ package enum KnownKeys {
 
     /// Whether Apache ZooKeeper turns the key into a property of its process.
     package static func isPassedOn(_ key: String) -> Bool {
-        switch ConfigurationKey.all[key]?.origin {
-        case .file, .fileOrProperty: return false
-        case .property, .bareProperty, nil: break
-        }
+        let traits = ConfigurationKey.all[key]?.traits ?? []
+        if traits.contains(.file) || traits.contains(.fileOrProperty) { return false }
         return !["quorum.", "metricsProvider.", "multiAddress.", "jvm.pause."]
             .contains { key.hasPrefix($0) }
     }
@@ -108,6 +106,7 @@ package enum KnownKeys {
                 JSONValue.fields([
                     "name": .string($0.name), "topic": .string(topic),
                     "values": JSONValue($0.values), "live": .bool(LiveKeys.contains($0.name)),
+                    "default": JSONValue($0.standard), "meaning": .string($0.meaning),
                 ])
             }
         }

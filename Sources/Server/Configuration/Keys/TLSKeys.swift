@@ -78,7 +78,7 @@ package struct TLSSettings: Equatable, Sendable {
 }
 
 /// What a client port with TLS does with clients that have none.
-package enum PlainClients: String, Sendable {
+package enum PlainClients: String, CaseIterable, Sendable {
     case allow
     /// The server serves them, and names them in `mntr`.
     case report
@@ -88,29 +88,30 @@ package enum PlainClients: String, Sendable {
 extension ConfigurationKey {
     /// Ports with TLS; the keys that begin with `ssl.` are a family of their own.
     static let ofTLS: [ConfigurationKey] = [
-        .number("secureClientPort", .ports, .file) {
-            $0.secureClientPort = UInt16(truncatingIfNeeded: $1)
-        },
-        .text("secureClientPortAddress", \.secureClientPortAddress, .file),
-        .lenientFlag("client.portUnification", \.isClientPortUnified),
-        ConfigurationKey("aviary.plainClients") { parser, entry in
-            let value = entry.value.trimmed
-            guard let choice = PlainClients(rawValue: value.lowercased()) else {
-                return parser.error(
-                    "\(entry.key)=\(value): it must be allow, report or refuse", entry)
-            }
-            parser.configuration.plainClients = choice
-        },
-        .lenientFlag("client.certReload", \.tls.reloads),
-        .lenientFlag("sslQuorumReloadCertFiles", \.quorumTLS.reloads, .fileOrProperty),
-        .lenientFlag("sslQuorum", \.usesQuorumTLS, .fileOrProperty),
-        .lenientFlag("portUnification", \.isQuorumPortUnified, .fileOrProperty),
-        .text("X509AuthenticationProvider.superUser", \.access.certificateSuperUser),
-        ConfigurationKey("netty.server.outstandingHandshake.limit", isJavaNumber: true) {
-            $0.configuration.handshakesMax = Int($1.value.trimmed) ?? -1
-        },
-        .lenientFlag(
-            "netty.server.earlyDropSecureConnectionHandshakes", \.dropsHandshakesEarly),
+        .optional("secureClientPort", \.secureClientPort, .ports, .file)
+            .means("A port for clients that accepts only TLS."),
+        .optionalText("secureClientPortAddress", \.secureClientPortAddress, .file)
+            .means("The address of `secureClientPort`.", default: "all addresses"),
+        .flag("client.portUnification", \.isClientPortUnified, .java)
+            .means("Whether the client port accepts both plain connections and TLS."),
+        .choice("aviary.plainClients", \.plainClients)
+            .means("What a client port that accepts TLS does with clients that have none."),
+        .flag("client.certReload", \.tls.reloads, .java)
+            .means("Whether the server reloads changed certificates for clients."),
+        .flag("sslQuorumReloadCertFiles", \.quorumTLS.reloads, .java, .fileOrProperty)
+            .means("Whether the server reloads changed certificates for other servers."),
+        .flag("sslQuorum", \.usesQuorumTLS, .java, .fileOrProperty)
+            .means("Whether servers dial each other with TLS."),
+        .flag("portUnification", \.isQuorumPortUnified, .java, .fileOrProperty)
+            .means("Whether the ports for servers accept both plain connections and TLS."),
+        .optionalText("X509AuthenticationProvider.superUser", \.access.certificateSuperUser, .live)
+            .means("The subject of the certificate with all permissions."),
+        .custom("netty.server.outstandingHandshake.limit", \.handshakesMax, "any number") {
+            $0.configuration.handshakesMax = Int(JavaNumber.decimal($1.value).trimmed) ?? -1
+        }
+        .means("The most TLS handshakes at once. 0 or less is no limit.", default: "-1"),
+        .flag("netty.server.earlyDropSecureConnectionHandshakes", \.dropsHandshakesEarly, .java)
+            .means("Whether a server that does not serve refuses before the TLS handshake."),
     ]
 }
 

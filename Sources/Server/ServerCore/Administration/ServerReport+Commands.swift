@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Formats
 import Quorum
 import Tree
@@ -52,8 +53,8 @@ extension ServerReport {
         return fields + [
             JSONValue.Field("data_dir", .string(description.dataDirectory)),
             JSONValue.Field("data_log_dir", .string(description.logDirectory)),
-            JSONValue.Field("tick_time", .number(settings.tickTimeMilliseconds)),
-            JSONValue.Field("max_client_cnxns", .number(settings.connectionsPerAddressMax)),
+            JSONValue.Field("tick_time", .number(settings.keys.tickTime)),
+            JSONValue.Field("max_client_cnxns", .number(settings.keys.connectionsPerAddressMax)),
             JSONValue.Field("min_session_timeout", .number(settings.timeoutMin)),
             JSONValue.Field("max_session_timeout", .number(settings.timeoutMax)),
             JSONValue.Field("server_id", .number(settings.server.rawValue)),

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // The audit log: one line for each change, with `key=value` pairs separated by tabs. The keys and
@@ -115,7 +116,7 @@ extension Replica {
 
     /// Records the ephemerals that the server has deleted at the end of a session.
     func auditEnd(of session: SessionID, _ ephemerals: [Path]) {
-        guard settings.isAudited else { return }
+        guard settings.keys.isAudited else { return }
         let operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire"
         log(
             ephemerals.map { AuditEntry(operation: operation, path: $0) },

@@ -10,7 +10,7 @@ extension Replica {
     /// Returns how long a connection may be silent.
     private func silenceMax(_ connection: Connection) -> Int64 {
         connection.state == .fresh
-            ? settings.limits.sessionlessTimeout : Int64(connection.timeout)
+            ? settings.keys.limits.sessionlessTimeout : Int64(connection.timeout)
     }
 
     /// Returns when the connection will be closed if no more bytes arrive.
@@ -65,11 +65,11 @@ extension Replica {
 
     /// Whether a request is refused because it had to wait too long.
     func hasWaitedTooLong(_ type: OpCode, _ connection: Connection) -> Bool {
-        guard settings.limits.throttledAfter > 0, let since = connection.throttledAt else {
+        guard settings.keys.limits.throttledAfter > 0, let since = connection.throttledAt else {
             return false
         }
         return type != .ping && type != .closeSession
-            && now.monotonicMilliseconds - since > settings.limits.throttledAfter
+            && now.monotonicMilliseconds - since > settings.keys.limits.throttledAfter
     }
 
     // MARK: Too many bytes at once
@@ -89,6 +89,6 @@ extension Replica {
     /// The setting is for the whole ensemble, so each server gets its share.
     static func outstandingMax(_ settings: ReplicaSettings, _ membership: Membership) -> Int {
         let voters = membership.voters.count
-        return max(1, settings.outstandingRequestsMax / (voters > 2 ? voters - 1 : 1))
+        return max(1, settings.keys.outstandingRequestsMax / (voters > 2 ? voters - 1 : 1))
     }
 }

@@ -1,5 +1,7 @@
 // The log lines about refused connections. Callers can repeat their causes without end.
 
+import Configuration
+
 extension Replica {
     /// Logs a line about a client, unless there were too many of this topic (`RepeatedLines`).
     func log(
@@ -23,9 +25,9 @@ extension Replica {
         metrics.add(.connectionRejected)
         log(.warning, "connections", of: address) {
             "Too many connections from /\($0) - max is "
-                + "\(settings.connectionsPerAddressMax) (maxClientCnxns in zoo.cfg raises it)"
-                + (settings.connectionsMax > 0
-                    ? ", \(settings.connectionsMax) of all addresses (maxCnxns)" : "")
+                + "\(settings.keys.connectionsPerAddressMax) (maxClientCnxns in zoo.cfg raises it)"
+                + (settings.keys.connectionsMax > 0
+                    ? ", \(settings.keys.connectionsMax) of all addresses (maxCnxns)" : "")
         }
     }
 

@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Configuration
 import Quorum
 import Tree
 
@@ -64,7 +65,7 @@ extension Replica {
         }
         glance.version = settings.description.version
         glance.zxid = lastZxid
-        glance.zone = settings.zone
+        glance.zone = settings.keys.zone
         glance.connections = Int64(clients.count)
         glance.outstanding = Int64(load.count)
         glance.received = statistics.packetsReceived

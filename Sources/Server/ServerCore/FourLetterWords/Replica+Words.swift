@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 
 extension Replica {
     /// "?aviary?" after `srvr` asks for the diagnosis.
@@ -19,7 +20,7 @@ extension Replica {
     }
 
     private func text(for word: FourLetterWords.Word, mask: Int64?) -> String? {
-        let isAlwaysThere = word == .isro && settings.readOnlyModeEnabled
+        let isAlwaysThere = word == .isro && settings.keys.readOnlyModeEnabled
         guard isAlwaysThere || settings.fourLetterWords.contains(word) else {
             return "\(word.name) is not executed because it is not in the whitelist.\n"
         }

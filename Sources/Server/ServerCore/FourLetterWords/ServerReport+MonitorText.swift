@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Formats
 import Quorum
 import Tree
@@ -24,7 +25,7 @@ extension ServerReport {
 
     var dumpText: String {
         var lines = ["SessionTracker dump:"]
-        let hasLocal = settings.localSessionsEnabled && quorum != nil
+        let hasLocal = settings.keys.localSessionsEnabled && quorum != nil
         if hasLocal { lines += sessionLines("Local ", sessions.local) }
         if isPrimary {
             lines += sessionLines(hasLocal ? "Global " : "", sessions.tracker)

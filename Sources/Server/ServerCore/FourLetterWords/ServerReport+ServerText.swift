@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Quorum
 import Tree
 
@@ -80,8 +81,8 @@ extension ServerReport {
             "dataDirSize=\(sizes.data)",
             "dataLogDir=\(description.logDirectory)",
             "dataLogSize=\(sizes.log)",
-            "tickTime=\(settings.tickTimeMilliseconds)",
-            "maxClientCnxns=\(settings.connectionsPerAddressMax)",
+            "tickTime=\(settings.keys.tickTime)",
+            "maxClientCnxns=\(settings.keys.connectionsPerAddressMax)",
             "minSessionTimeout=\(settings.timeoutMin)",
             "maxSessionTimeout=\(settings.timeoutMax)",
             "clientPortListenBacklog=\(description.clientPortListenBacklog)",

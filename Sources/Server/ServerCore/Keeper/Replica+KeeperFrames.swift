@@ -1,11 +1,12 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 
 // How a connection gets Keeper's dialect, and which frames it may send then.
 
 extension Replica {
     /// The most bytes of a multiRead in Keeper's dialect.
-    var keeperRequestSizeMax: Int { max(keeperReplySizeMax / 4, settings.requestSizeMax) }
+    var keeperRequestSizeMax: Int { max(keeperReplySizeMax / 4, settings.keys.requestSizeMax) }
 
     /// The most bytes of its reply: a replica of ClickHouse reads its whole queue at once.
     var keeperReplySizeMax: Int { max(Connection.outputMax, settings.outputMaxOfAll) }
@@ -15,7 +16,7 @@ extension Replica {
         -> Int
     {
         var ahead = copy reader
-        guard settings.hasKeeperExtensions, (44...47).contains(length),
+        guard settings.keys.hasKeeperExtensions, (44...47).contains(length),
             let version = try? ahead.readInt32(),
             case let count = KeeperFraming.flagCount(ofVersion: version), count > 0
         else { return length }
@@ -37,7 +38,7 @@ extension Replica {
         guard type != .auth, type != .sasl, type != .ping else { return }
         var ahead = copy reader
         let isKeeper =
-            settings.hasKeeperExtensions && type == .getData
+            settings.keys.hasKeeperExtensions && type == .getData
             && (try? ahead.readPath()) == KeeperFlag.path
         connection.dialect = isKeeper ? .keeper : .apache
         if isKeeper, connection.framing == nil { connection.framing = KeeperFraming() }
@@ -47,7 +48,7 @@ extension Replica {
         let limit =
             type == .multiRead
             ? "\(keeperRequestSizeMax). \(KeeperLimits.remedy)"
-            : "\(settings.requestSizeMax) (jute.maxbuffer)"
+            : "\(settings.keys.requestSizeMax) (jute.maxbuffer)"
         log(.warning, "request size", of: connection.address) {
             "Refusing a request of /\($0) with \(size) bytes: the limit is \(limit)"
         }
@@ -65,7 +66,7 @@ extension Replica {
             while connection.isOpen, try framing.skipToFrame(&reader) {
                 var ahead = copy reader
                 guard connection.dialect == .keeper, let length = try? ahead.readInt32(),
-                    length > max(12, settings.requestSizeMax)
+                    length > max(12, settings.keys.requestSizeMax)
                 else { return true }
                 guard ahead.remaining >= 8 + framing.xidPadding else { return false }
                 try ahead.skip(4 + framing.xidPadding)

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Quorum
 import Tree
 
@@ -51,7 +52,7 @@ extension Replica {
             case KeeperFlag.path: KeeperFlag.data(withExtendedWrites: leaderResolvesExtendedWrites)
             case "/keeper/api_version": Array("2".utf8)
             case "/keeper/max_request_size": Array(String(keeperRequestSizeMax).utf8)
-            case "/keeper/availability_zone": settings.zone.map { Array($0.utf8) }
+            case "/keeper/availability_zone": settings.keys.zone.map { Array($0.utf8) }
             default: nil
             }
         guard let data else { return false }

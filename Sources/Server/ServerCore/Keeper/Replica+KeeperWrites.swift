@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // Extended writes on the server of their client.
@@ -12,7 +13,7 @@ extension Replica {
         guard let bytes = try? reader.readSpan(count: reader.remaining),
             let multi = try? ExtendedMulti(type, bytes)
         else { return refuse(xid, type, with: .marshallingError, connection) }
-        guard load.frameSize <= settings.requestSizeMax else {
+        guard load.frameSize <= settings.keys.requestSizeMax else {
             logRefusal(of: load.frameSize, type, connection)
             enqueue(connection, xid: xid, type, .oversized(operationCount: multi.operations.count))
             return answerReady(connection)

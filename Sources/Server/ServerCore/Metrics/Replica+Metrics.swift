@@ -1,5 +1,6 @@
 import AviaryJute
 package import AviaryRecords
+import Configuration
 package import Quorum
 import Tree
 
@@ -77,7 +78,7 @@ extension Replica {
         metrics.record(.syncProcessTime, milliseconds)
         metrics.record(.syncProcessorQueueFlushTimeMs, milliseconds)
         metrics.record(.syncProcessorBatchSize, Int64(entryCount))
-        guard milliseconds > settings.slowSyncMilliseconds else { return }
+        guard milliseconds > settings.keys.slowSyncMilliseconds else { return }
         statistics.slowSyncs += 1
         log(
             .warning,

@@ -137,7 +137,7 @@ extension Replica {
         let hasLogin = access.admits(connection.credentials)
         if hasLogin, policyAdmits(type, reader, connection) { return true }
         // Some clients do not survive the newer code, and Apache ZooKeeper has no applications.
-        let isNewer = !hasLogin || settings.sendsNewerErrorCodes
+        let isNewer = !hasLogin || settings.keys.sendsNewerErrorCodes
         let code: ErrorCode = isNewer ? .sessionClosedRequireAuth : .noAuth
         let start = connection.output.beginReply(xid, zxid: .zero, code)
         // The C client aborts if the reply to a multi has no results.

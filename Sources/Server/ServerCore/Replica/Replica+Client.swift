@@ -235,10 +235,11 @@ extension Replica {
         }
         guard hasClientPlace(connection) else { return nil }
         // In Keeper's dialect, `skipToFrame` has checked the length.
-        guard length >= 0, length <= settings.requestSizeMax || connection.dialect == .keeper else {
+        guard length >= 0, length <= settings.keys.requestSizeMax || connection.dialect == .keeper
+        else {
             logClosing(
                 connection, "request size",
-                "its request has \(length) bytes, but the limit is \(settings.requestSizeMax) "
+                "its request has \(length) bytes, but the limit is \(settings.keys.requestSizeMax) "
                     + "(jute.maxbuffer)")
             close(connection)
             return nil

@@ -49,7 +49,7 @@ extension Replica {
     ///
     /// It was proposed, and perhaps came into force before the files were written.
     private func noteLoggedMembership() {
-        guard settings.reconfigEnabled, peer == nil, let logged = database.membership,
+        guard settings.keys.reconfigEnabled, peer == nil, let logged = database.membership,
             logged.version > membership.version
         else { return }
         if let proposed = lastSeenMembership, proposed.version > logged.version,
@@ -259,7 +259,7 @@ extension Replica {
     func installConfiguration(_ new: Membership) {
         events.noteMembers(membership, new, now)
         membership = new
-        if role == .looking, settings.reconfigEnabled,
+        if role == .looking, settings.keys.reconfigEnabled,
             database.membership?.version ?? 0 > membership.version
         {
             return

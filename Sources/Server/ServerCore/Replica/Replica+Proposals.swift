@@ -49,7 +49,7 @@ extension Replica {
             session: session, cxid: xid, zxid: zxid, time: context.time,
             type: isEarlyError ? .error : body.type)
         var transaction = Transaction(header: header, body: body)
-        if settings.digestEnabled, !isEarlyError, body.admitsDigest {
+        if settings.keys.digestEnabled, !isEarlyError, body.admitsDigest {
             transaction.digest = preparation.digest
         }
         propose(transaction)
@@ -60,7 +60,7 @@ extension Replica {
         guard case .reconfig = request, let peer else { return nil }
         return MembershipState(
             committed: peer.membership, lastSeen: peer.lastSeenMembership,
-            voterCountMin: settings.standaloneEnabled ? 2 : 1, canActivate: peer.canActivate,
+            voterCountMin: settings.keys.standaloneEnabled ? 2 : 1, canActivate: peer.canActivate,
             handOver: { [now] successor, keepsMembers in
                 self.peer?.handOver(
                     to: successor, keepsMembers: keepsMembers, now: now.monotonicMilliseconds)

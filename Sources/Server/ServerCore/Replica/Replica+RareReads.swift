@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // Reads that clients seldom send: about many znodes, about the session, and about watches. They
@@ -117,7 +118,7 @@ extension Replica {
     /// a higher limit. It is never more than 64 MiB: other clients must not wait, and a connection with
     /// more unsent output is closed.
     private var multiReadSizeMax: Int {
-        min(settings.multiReadSizeMax ?? 16 * settings.requestSizeMax, 64 << 20)
+        min(settings.keys.multiReadSizeMax ?? 16 * settings.keys.requestSizeMax, 64 << 20)
     }
 
     /// Writes the results.
@@ -127,7 +128,7 @@ extension Replica {
     private func writeMultiRead(
         _ reader: inout JuteReader, _ connection: Connection, from start: Int
     ) -> ErrorCode {
-        var countLeft = settings.multiReadCountMax ?? .max
+        var countLeft = settings.keys.multiReadCountMax ?? .max
         while let header = try? MultiHeader(from: &reader), !header.isDone {
             guard let path = try? reader.readBufferSpan(), (try? reader.readBool()) != nil else {
                 return .marshallingError

@@ -100,9 +100,9 @@ extension Replica {
     private func advertisedMembers(to connection: Connection) -> [UInt8]? {
         guard let stored = database.membership else { return nil }
         let address = AddressCredential.text(of: connection.address)
-        let shown = settings.advertisedAddresses.shown(
+        let shown = settings.keys.advertisedAddresses.shown(
             stored, isLocal: address.hasPrefix("127.") || address == "0:0:0:0:0:0:0:1",
-            usesTLS: connection.isSecure, isPortUnified: settings.isClientPortUnified)
+            usesTLS: connection.isSecure, isPortUnified: settings.keys.isClientPortUnified)
         return shown == stored ? nil : Array(shown.text.utf8)
     }
 

@@ -11,13 +11,13 @@ extension Replica {
         self.now = now
         let old = exchange(&settings, with: new)
         access = AccessControl(new.access)
-        (preparation.access, preparation.enforcesQuotas) = (access, new.enforcesQuotas)
-        clients.places.perAddressMax = new.connectionsPerAddressMax
-        clients.places.max = new.connectionsMax
-        (load.limits, load.countMax) = (new.limits, Replica.outstandingMax(new, membership))
-        handshakes = HandshakeThrottle(new.limits, now: now.monotonicMilliseconds)
-        if old.snapshotTransactionCount != new.snapshotTransactionCount
-            || old.snapshotLogSizeMax != new.snapshotLogSizeMax
+        (preparation.access, preparation.enforcesQuotas) = (access, new.keys.enforcesQuotas)
+        clients.places.perAddressMax = new.keys.connectionsPerAddressMax
+        clients.places.max = new.keys.connectionsMax
+        (load.limits, load.countMax) = (new.keys.limits, Replica.outstandingMax(new, membership))
+        handshakes = HandshakeThrottle(new.keys.limits, now: now.monotonicMilliseconds)
+        if old.keys.snapshotTransactionCount != new.keys.snapshotTransactionCount
+            || old.keys.snapshotLogSizeMax != new.keys.snapshotLogSizeMax
         {
             snapshots.adopt(new)
         }

@@ -1,6 +1,7 @@
 import AviaryJute
 import AviaryMutants
 import AviaryRecords
+import Configuration
 import DequeModule
 import Quorum
 
@@ -168,7 +169,7 @@ extension Replica {
     ) {
         var refusal: ErrorCode?
         if connection.isLocal, request.createsEphemeral {
-            if settings.localSessionsUpgradingEnabled {
+            if settings.keys.localSessionsUpgradingEnabled {
                 upgradeSession(of: connection)
             } else {
                 refusal = .ephemeralOnLocalSession
@@ -177,7 +178,7 @@ extension Replica {
         if request.createsEphemeral { beginLease(beforeWriteOf: connection) }
         enqueue(connection, xid: xid, type, .write)
         let last = connection.outstanding.count - 1
-        if settings.isAudited {
+        if settings.keys.isAudited {
             connection.outstanding[last].audited = AuditEntry.list(of: request)
         }
         if let refusal { connection.outstanding[last].refusal = refusal }

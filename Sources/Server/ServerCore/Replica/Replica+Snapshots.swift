@@ -1,6 +1,7 @@
 import AviaryJute
 import AviaryMutants
 import AviaryRecords
+import Configuration
 import Quorum
 import Storage
 import Tree
@@ -26,8 +27,8 @@ struct SnapshotProgress {
     init(settings: ReplicaSettings, seed: UInt64) {
         self.random = SeededGenerator(seed: seed)
         self.schedule = SnapshotSchedule(
-            recordCountMax: settings.snapshotTransactionCount,
-            logSizeMax: settings.snapshotLogSizeMax, using: &random)
+            recordCountMax: settings.keys.snapshotTransactionCount,
+            logSizeMax: settings.keys.snapshotLogSizeMax, using: &random)
     }
 
     mutating func adopt(_ settings: ReplicaSettings) {

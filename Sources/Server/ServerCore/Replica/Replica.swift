@@ -119,38 +119,39 @@ package final class Replica {
         self.choice = RequestChoice(settings.tracing)
         self.tracer = RequestTracer(settings.tracing)
         self.load = RequestLoad(
-            settings.limits, countMax: Replica.outstandingMax(settings, settings.membership))
+            settings.keys.limits, countMax: Replica.outstandingMax(settings, settings.membership))
         self.clients = ClientTable(
             places: ConnectionPlaces(
-                perAddressMax: settings.connectionsPerAddressMax, max: settings.connectionsMax))
-        self.handshakes = HandshakeThrottle(settings.limits, now: now.monotonicMilliseconds)
-        self.silent = SilentConnections(interval: settings.limits.sessionlessTimeout)
+                perAddressMax: settings.keys.connectionsPerAddressMax,
+                max: settings.keys.connectionsMax))
+        self.handshakes = HandshakeThrottle(settings.keys.limits, now: now.monotonicMilliseconds)
+        self.silent = SilentConnections(interval: settings.keys.limits.sessionlessTimeout)
         self.output = PendingOutput(notifiedPerTurn: settings.shares.notifiedPerTurn)
         self.turns = Turns(settings.shares)
         self.nonces = NonceGenerator(seed: seed)
         self.database = Database(
-            seed: seed, hasDigests: settings.digestEnabled, largeSize: settings.largeZnodeSize)
+            seed: seed, hasDigests: settings.keys.digestEnabled, largeSize: settings.largeZnodeSize)
         // The value must be complete before it is stored: the optimizer of Swift 6.3 fails if the
         // stored property is changed here.
         var preparation = Preparation(
-            access: access, extendedTypesEnabled: settings.extendedTypesEnabled,
-            reconfigEnabled: settings.reconfigEnabled)
-        preparation.enforcesQuotas = settings.enforcesQuotas
-        preparation.noRoom = settings.sendsNewerErrorCodes ? .quotaExceeded : .noRoom
+            access: access, extendedTypesEnabled: settings.keys.extendedTypesEnabled,
+            reconfigEnabled: settings.keys.reconfigEnabled)
+        preparation.enforcesQuotas = settings.keys.enforcesQuotas
+        preparation.noRoom = settings.keys.sendsNewerErrorCodes ? .quotaExceeded : .noRoom
         preparation.severalAddressesEnabled = settings.quorum?.greetsWithAllAddresses ?? false
         preparation.bodySizeMax = settings.bodySizeMax
         self.preparation = preparation
         self.sessions = SessionBook(
-            tickMilliseconds: Int64(settings.tickTimeMilliseconds),
+            tickMilliseconds: Int64(settings.keys.tickTime),
             ids: SessionIDGenerator(
                 server: settings.quorum == nil ? ServerID(1) : settings.server,
                 milliseconds: now.wallMilliseconds))
         self.snapshots = SnapshotProgress(settings: settings, seed: seed)
         self.reaper = Reaper(
             Reaper.Settings(
-                interval: max(1, settings.reapingIntervalMilliseconds),
-                perMinuteMax: max(1, settings.reapedPerMinuteMax),
-                neverUsedInterval: settings.containerNeverUsedMilliseconds))
+                interval: max(1, settings.keys.reapingInterval),
+                perMinuteMax: max(1, settings.keys.reapedPerMinuteMax),
+                neverUsedInterval: settings.keys.containerNeverUsedInterval))
     }
 
     // MARK: What the driver takes
@@ -242,7 +243,7 @@ package final class Replica {
     package var isServing: Bool {
         switch role {
         case .standalone: true
-        case .leading: settings.leaderServes
+        case .leading: settings.keys.leaderServes
         case .following, .observing: true
         case .looking: isReadOnly
         case .failed: false

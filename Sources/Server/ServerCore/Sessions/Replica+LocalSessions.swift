@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Quorum
 
 // Local sessions: only this server knows them. They cost the ensemble nothing, and end with the
@@ -11,7 +12,7 @@ extension Replica {
     /// They are if the settings say so, and in read-only mode, because the other servers cannot be
     /// told.
     var makesLocalSessions: Bool {
-        isReadOnly || settings.localSessionsEnabled && settings.quorum != nil
+        isReadOnly || settings.keys.localSessionsEnabled && settings.quorum != nil
     }
 
     func createLocalSession(_ connection: Connection) {
@@ -79,7 +80,7 @@ extension Replica {
     ///
     /// It may be a local session of the server that created it, unless that is this server.
     func isForeignLocal(_ session: SessionID) -> Bool {
-        settings.localSessionsEnabled
+        settings.keys.localSessionsEnabled
             && session.server != ServerID(settings.server.rawValue & 0xff)
     }
 }

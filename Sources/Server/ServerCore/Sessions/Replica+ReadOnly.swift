@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 
 // Read-only mode (`readonlymode.enabled`): a server without a quorum serves reads to clients that
 // accept stale data.
@@ -8,8 +9,8 @@ extension Replica {
     ///
     /// It starts if the search takes long.
     func scheduleReadOnlyMode() {
-        let isEnabled = settings.readOnlyModeEnabled && settings.quorum != nil
-        let delay = max(2000, Int64(settings.tickTimeMilliseconds))
+        let isEnabled = settings.keys.readOnlyModeEnabled && settings.quorum != nil
+        let delay = max(2000, Int64(settings.keys.tickTime))
         leaderless.endReadOnlyMode(restart: isEnabled ? now.monotonicMilliseconds + delay : nil)
     }
 

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Quorum
 import Tree
 
@@ -49,7 +50,8 @@ extension Replica {
 
     /// The digest of the tree now, and the leader's at the same zxid if it is known.
     var digestSamples: [MetricSample] {
-        guard settings.digestEnabled, role != .looking, let epoch = peer?.status.currentEpoch else {
+        guard settings.keys.digestEnabled, role != .looking, let epoch = peer?.status.currentEpoch
+        else {
             return []
         }
         // Before the first transaction of an epoch, only the leader's last zxid is in that epoch.

@@ -1,5 +1,6 @@
 import AviaryMutants
 import AviaryRecords
+import Configuration
 import Quorum
 import Tree
 
@@ -39,7 +40,7 @@ struct TreePoll {
 
 extension Replica {
     private var hasComparableTree: Bool {
-        settings.digestEnabled && role != .looking && lastZxid >= database.aheadThrough
+        settings.keys.digestEnabled && role != .looking && lastZxid >= database.aheadThrough
     }
 
     private var presentDigest: DigestLogEntry {
@@ -71,7 +72,7 @@ extension Replica {
     }
 
     private func count(_ report: DigestReport, of server: ServerID) {
-        guard settings.repairsTree, !treePoll.hasGivenUp, membership.isVoter(server),
+        guard settings.keys.repairsTree, !treePoll.hasGivenUp, membership.isVoter(server),
             report.zxid >= database.aheadThrough
         else { return }
         let opponents = treePoll.opponents(after: report, of: server)

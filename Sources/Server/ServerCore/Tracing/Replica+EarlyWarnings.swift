@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // Warns before something hurts: an answer that clients refuse, a change that notifies too many
@@ -48,7 +49,7 @@ extension Replica {
     private func warn(_ subject: EarlyWarnings.Subject, _ finding: EarlyWarnings.Finding) {
         guard warnings.found(answer: finding, about: subject) else { return }
         let isList = subject.registry == .child
-        let limit = settings.requestSizeMax
+        let limit = settings.keys.requestSizeMax
         let isOver = finding.size - 4 > limit
         log(
             .warning,

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Quorum
 import Tree
 
@@ -78,7 +79,7 @@ extension Replica {
         logMemory(
             "full",
             "Writes that add data get the error "
-                + (settings.sendsNewerErrorCodes ? "QuotaExceeded" : "SystemError"))
+                + (settings.keys.sendsNewerErrorCodes ? "QuotaExceeded" : "SystemError"))
     }
 
     private var isNearlyFull: Bool { tree.memorySize > preparation.room.sizeMax / 5 * 4 }

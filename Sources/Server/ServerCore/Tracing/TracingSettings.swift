@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 
 /// What a server tells about single requests, and about trouble that is still to come.
 package struct TracingSettings: Equatable, Sendable {
@@ -20,7 +21,9 @@ extension ReplicaSettings {
     private static let largeAnswerSizeMin = 64 << 10
 
     /// The size of an answer from which the log warns that clients may soon refuse it, in bytes.
-    var largeAnswerSize: Int { max(ReplicaSettings.largeAnswerSizeMin, requestSizeMax / 4 * 3) }
+    var largeAnswerSize: Int {
+        max(ReplicaSettings.largeAnswerSizeMin, keys.requestSizeMax / 4 * 3)
+    }
 
     /// The same without the frame; no size is large if the log does not warn.
     var largeZnodeSize: Int {

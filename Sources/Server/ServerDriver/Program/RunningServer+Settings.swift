@@ -14,52 +14,20 @@ extension RunningServer {
         var settings = ReplicaSettings(
             server: files.server, quorum: isAlone ? nil : quorumSettings(),
             membership: isAlone ? Membership(version: 0, members: []) : files.membership)
-        settings.tickTimeMilliseconds = configuration.tickTime
-        settings.sessionTimeoutMillisecondsMin = configuration.sessionTimeoutMin
-        settings.sessionTimeoutMillisecondsMax = configuration.sessionTimeoutMax
-        settings.requestSizeMax = configuration.requestSizeMax
-        settings.packetSizeMax = configuration.packetSizeMax
-        settings.connectionsPerAddressMax = configuration.connectionsPerAddressMax
-        settings.connectionsMax = configuration.connectionsMax
-        settings.outstandingRequestsMax = configuration.outstandingRequestsMax
-        settings.extendedTypesEnabled = configuration.extendedTypesEnabled
-        settings.reapingIntervalMilliseconds = configuration.reapingInterval
-        settings.reapedPerMinuteMax = configuration.reapedPerMinuteMax
-        settings.containerNeverUsedMilliseconds = configuration.containerNeverUsedInterval
-        settings.enforcesQuotas = configuration.enforcesQuotas
-        settings.multiReadCountMax = configuration.multiReadCountMax
-        settings.multiReadSizeMax = configuration.multiReadSizeMax
-        settings.digestEnabled = configuration.digestEnabled
-        settings.repairsTree = configuration.repairsTree
-        settings.sendsNewerErrorCodes = configuration.sendsNewerErrorCodes
-        settings.reconfigEnabled = configuration.reconfigEnabled
-        settings.standaloneEnabled = configuration.standaloneEnabled
+        settings.keys = configuration
         settings.lastSeenMembership = isAlone ? nil : files.proposedMembership
-        settings.leaderServes = configuration.leaderServes
-        settings.isAudited = configuration.isAudited
         settings.recordsClients = configuration.recordsClients
         settings.tracing.slowMilliseconds = configuration.slowRequestMilliseconds
         settings.tracing.exportsSpans = configuration.spanCollector != nil
         settings.tracing.warnsAhead = true
         settings.outputMaxOfAll = memory.share(8, most: settings.outputMaxOfAll)
-        settings.slowSyncMilliseconds = configuration.slowSyncMilliseconds
-        settings.limits = configuration.limits
         settings.shares = ShareSettings()
         settings.shares.wideWindow = memory.share(128, most: settings.shares.wideWindow)
         (settings.memory, settings.limitsTree) = (memory, configuration.memoryLimit != 0)
-        settings.hasKeeperExtensions = configuration.hasKeeperExtensions
-        settings.zone = configuration.zone
-        settings.advertisedAddresses = configuration.advertisedAddresses
-        settings.isClientPortUnified = configuration.isClientPortUnified
-        settings.localSessionsEnabled = configuration.localSessionsEnabled
-        settings.localSessionsUpgradingEnabled = configuration.localSessionsUpgradingEnabled
-        settings.readOnlyModeEnabled = configuration.readOnlyModeEnabled
         settings.access = AccessSettings(configuration.access, users: present.logins)
         settings.access.reservesAdministration = configuration.reservesAdministration
         settings.access.acceptsKerberos = files.kerberos.clients != nil
         if clientTLS != nil { settings.access.providers.insert(.x509) }
-        settings.snapshotTransactionCount = configuration.snapshotTransactionCount
-        settings.snapshotLogSizeMax = configuration.snapshotLogSizeMax
         if let words = configuration.fourLetterWords {
             settings.fourLetterWords = FourLetterWords.Whitelist(words)
         }

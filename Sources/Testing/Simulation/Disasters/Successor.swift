@@ -56,8 +56,8 @@ struct Successor {
             myID: id, tickTime: EnsembleSimulation.tickTime, connectTimeout: 400)
         quorum.reconfigEnabled = true
         var settings = ReplicaSettings(server: id, quorum: quorum, membership: members)
-        settings.reconfigEnabled = true
-        settings.standaloneEnabled = false
+        settings.keys.reconfigEnabled = true
+        settings.keys.standaloneEnabled = false
         var now = ServerCore.Moment(monotonicMilliseconds: 0, wallMilliseconds: time)
         let replica = Replica(
             settings: settings, disk: try SimulatedReplicaDisk(files, isNew: false), seed: 1,

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Quorum
 import ServerCore
 
@@ -32,14 +33,14 @@ extension EnsembleSimulation {
         }
         var settings = ReplicaSettings(
             server: server.id, quorum: quorum, membership: server.files.committed)
-        settings.reconfigEnabled = isReconfiguring
-        settings.standaloneEnabled = false
+        settings.keys.reconfigEnabled = isReconfiguring
+        settings.keys.standaloneEnabled = false
         settings.access.skipsACLs = true
         settings.lastSeenMembership = server.files.proposed
-        settings.tickTimeMilliseconds = Int32(EnsembleSimulation.tickTime)
-        settings.snapshotTransactionCount = snapshotTransactionCount
+        settings.keys.tickTime = Int32(EnsembleSimulation.tickTime)
+        settings.keys.snapshotTransactionCount = snapshotTransactionCount
         if sickness != nil {
-            (settings.sessionTimeoutMillisecondsMax, settings.snapshotTransactionCount) = (
+            (settings.keys.sessionTimeoutMax, settings.keys.snapshotTransactionCount) = (
                 40_000, 2000
             )
         }

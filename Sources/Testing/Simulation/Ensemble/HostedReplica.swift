@@ -66,8 +66,8 @@ package final class HostedReplica {
             settings.quorum = QuorumSettings(myID: ServerID(1))
             if place == .observerMaster { settings.quorum?.observerMasterPort = 1 }
         }
-        settings.extendedTypesEnabled = true
-        settings.requestSizeMax = 1 << 16
+        settings.keys.extendedTypesEnabled = true
+        settings.keys.requestSizeMax = 1 << 16
         settings.fourLetterWords = FourLetterWords.Whitelist("*")
         settings.access.logins = ["bob": "secret"]
         settings.access.providers = [.sasl]
