@@ -22,13 +22,14 @@ package struct Continuation {
         _ place: DataPlace, from snapshot: DataFile, to last: Zxid,
         after latestEpoch: Epoch = .zero,
         endedSessions: Set<SessionID>, at time: Int64, reachesAllServers: Bool = false,
-        epochOfOthers: Epoch = .zero
+        epochOfOthers: Epoch = .zero, revoked: Set<String> = []
     ) throws {
         var restoration = try Restoration(place, from: snapshot, through: last)
         restoration.latestEpoch = latestEpoch
         restoration.reachesAllServers = reachesAllServers
         restoration.epochOfOthers = epochOfOthers
         restoration.endsFormerEnsemble = true
+        try restoration.keepOut(revoked)
         self.restoration = restoration
         self.endedSessions = endedSessions
         self.time = time

@@ -2,6 +2,8 @@
 
 package import AviaryJute
 package import AviaryRecords
+import Configuration
+import Formats
 internal import ServerCore
 package import Storage
 package import Tree
@@ -82,6 +84,26 @@ extension Restoration {
         try PastTree.replay(
             place.logs, in: place.fileSystem, after: .zero, through: target, &loader)
         return loader.tree
+    }
+
+    /// Lets the history refuse these certificates from its first moment, and those that were revoked later.
+    package mutating func keepOut(_ revoked: Set<String>) throws {
+        let revoked = revoked.union(revokedLater)
+        guard !revoked.isEmpty else { return }
+        let tree = try tree()
+        let znode = tree.find(AccessPolicy.path)
+        var policy = znode.flatMap { AccessPolicy(tree.data(of: $0)) } ?? AccessPolicy()
+        policy.revoked.formUnion(revoked)
+        let data = Array(policy.json.text.utf8)
+        if let znode {
+            let version = tree.persistedStat(of: znode).version &+ 1
+            revocation = .setData(AccessPolicy.path, data: data, version: version)
+        } else {
+            revocation = .create(
+                CreateTransaction(
+                    path: AccessPolicy.path, data: data, acl: ACL.readOnly, type: .create,
+                    isEphemeral: false, parentCVersion: -1))
+        }
     }
 
     /// Returns whether clients had any znodes at the moment.

@@ -95,6 +95,7 @@ extension Restoration {
         var changes: [(session: SessionID, body: TransactionBody)] = [
             (.none, .setData("/zookeeper/config", data: [], version: -1))
         ]
+        if let revocation { changes.append((.none, revocation)) }
         changes += (sessions ?? open).sorted().map { ($0, .closeSession(ephemerals: nil)) }
         last = epoch.start
         for (session, body) in changes {

@@ -3,6 +3,7 @@
 
 internal import AviaryJute
 package import AviaryRecords
+import Configuration
 package import Storage
 
 /// The part of a server's files that leads to a moment.
@@ -51,6 +52,10 @@ package struct Restoration {
     /// The left-out transactions whose times are not after the moment.
     package private(set) var clock = BackwardClock(nil)
 
+    /// The revoked certificates that only the left-out transactions name.
+    private(set) var revokedLater: Set<String> = []
+    /// The transaction that keeps revoked certificates out; nil if there are none.
+    var revocation: TransactionBody?
     private(set) var place: DataPlace
     /// The sessions of the snapshot, and all owners of its ephemeral znodes.
     private(set) var snapshotSessions: Set<SessionID> = []
@@ -171,9 +176,15 @@ package struct Restoration {
     }
 
     private mutating func noteChanges(of entry: LogEntry, _ known: inout Set<Path>) {
-        guard known.count < Restoration.shownMax,
-            let transaction = try? Transaction(decoding: entry.bytes)
-        else { return }
+        guard let transaction = try? Transaction(decoding: entry.bytes) else { return }
+        switch transaction.body {
+        case .setData(AccessPolicy.path, let data, _):
+            revokedLater.formUnion(AccessPolicy(data)?.revoked ?? [])
+        case .create(let new) where new.path == AccessPolicy.path:
+            revokedLater.formUnion(AccessPolicy(new.data)?.revoked ?? [])
+        default: break
+        }
+        guard known.count < Restoration.shownMax else { return }
         changed += transaction.body.parts.compactMap(\.path).filter { known.insert($0).inserted }
     }
 
