@@ -3,7 +3,7 @@
 internal import AviaryClient
 internal import AviaryRecords
 internal import EnsemblePlan
-internal import Ensembles
+package import Ensembles
 internal import ServerHosts
 package import Specs
 
@@ -54,30 +54,27 @@ package struct ChangeAbandonment: Equatable, Sendable {
     }
 }
 
-extension EnsembleFolder {
+extension ChangeAbandonment {
     /// Abandons the interrupted change; returns nil if there is none.
-    package func abandonChange() async throws -> ChangeAbandonment? {
-        let lock = try ChangeLock(self)
-        return try await abandonChange(holding: lock)
-    }
-
-    private func abandonChange(
-        holding lock: borrowing ChangeLock
-    ) async throws -> ChangeAbandonment? {
-        guard let wanted = try loadWanted(), let record = try load() else { return nil }
+    package static func perform(in folder: EnsembleFolder) async throws -> ChangeAbandonment? {
+        let lock = try ChangeLock(folder)
+        defer { lock.release() }
+        let ensemble = try ManagedEnsemble(folder)
+        let record = ensemble.spec
+        guard let wanted = ensemble.state.wanted else { return nil }
         let asWanted = record.adoptingSettings(of: wanted)
         var seen: [Int: ChangeAbandonment.Seen] = [:]
-        let before = try ManagedEnsemble(record, in: self, binary: "").servers
-        let given = given(of: record)
+        let before = ensemble.servers
+        let given = ensemble.state.given(of: record)
         for (old, server) in zip(before, asWanted.servers) {
-            let new = ServerFolder(server, of: asWanted, in: path, given: given)
+            let new = ServerFolder(server, of: asWanted, in: folder.path, given: given)
             seen[server.id] = ChangeAbandonment.Seen(
                 files: old.state,
                 isAsWanted: ServerProcess(old).pid != nil && !old.pendingChanges.isEmpty
                     && new.pendingChanges.isEmpty)
         }
         let isAnyRunning = before.contains { ServerProcess($0).pid != nil }
-        let committed = isAnyRunning ? try await committed(record, wanted) : nil
+        let committed = isAnyRunning ? try await ensemble.committed(wanted) : nil
         var result = ChangeAbandonment(
             record: record, wanted: wanted, committed: committed, seen: seen)
         let stage = result.spec.tlsStage
@@ -85,46 +82,44 @@ extension EnsembleFolder {
             ServerProcess($0).pid != nil && $0.startedStage != stage
         }
         guard !result.strays.isEmpty || result.isWithinRound else {
-            try save(result.spec)
-            try forgetWanted()
+            try folder.store.update { $0.finishChange(with: result.spec) }
             return result
         }
         // Keep the strays in the record, so that the command that stops them can find them.
         var all = result.spec
         all.servers += record.servers.filter { result.strays.contains($0.id) }
         all.servers.sort { $0.id < $1.id }
-        try saveWanted(result.spec)
-        try save(all)
+        try folder.store.update {
+            $0.wanted = result.spec
+            $0.spec = all
+        }
         return result
     }
+}
 
+extension ManagedEnsemble {
     /// Forgets an interrupted change that has no open steps.
     ///
     /// `wanted` is the desired spec of that change. If another desired spec has replaced it, this
     /// does nothing: the newer change takes care of itself.
     package func finishChange(_ wanted: EnsembleSpec) throws {
-        guard try loadWanted() == wanted else { return }
-        try exclusively(for: "plan") {
-            guard try loadWanted() == wanted else { return }
-            try save(wanted)
-            try forgetWanted()
+        guard state.wanted == wanted else { return }
+        try ChangeLock.holding(folder, for: "plan") {
+            _ = try folder.store.update { if $0.wanted == wanted { $0.finishChange(with: wanted) } }
         }
     }
 
     /// Returns the ids of the members in the committed configuration; empty if no server can report
     /// it.
     package func memberIDs() async throws -> [Int] {
-        guard let record = try load() else { return [] }
-        return try await committed(record, record)?.members.map(\.id.number) ?? []
+        try await committed(spec)?.members.map(\.id.number) ?? []
     }
 
-    private func committed(_ record: EnsembleSpec, _ wanted: EnsembleSpec) async throws
-        -> Membership?
-    {
+    fileprivate func committed(_ wanted: EnsembleSpec) async throws -> Membership? {
         let session = EnsembleSession(
             EnsembleAccess(
-                try ConnectString(of: record.servers + wanted.servers, in: wanted),
-                operatorCredential, of: self))
+                try ConnectString(of: spec.servers + wanted.servers, in: wanted),
+                state.credential, of: folder))
         let members = await session.committed()
         await session.close()
         return members

@@ -96,10 +96,10 @@ package final class ChangeApplier {
     }
 
     private func run() async throws -> ChangeReport {
+        defer { runtime.end() }
         do { try runtime.begin() } catch ChangeFailure.interrupted {
             throw ChangeInterrupted(probe: ProbeReport())
         }
-        defer { runtime.end() }
         let begun = thread.now
         let probe = ClientProbe(runtime.access)
         let lead = runtime.watchLead { probe.aviaryLeads() }

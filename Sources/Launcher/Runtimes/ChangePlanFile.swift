@@ -48,7 +48,7 @@ package struct ChangePlanFile: Equatable, Sendable {
         let wanted = EnsembleRecord.spec(text, name: name)
         guard !wanted.servers.isEmpty else { return nil }
         let had = text.split(separator: "\n").first { $0.hasPrefix("had ") }.flatMap {
-            JSONValue(parsing: String($0.dropFirst(4)))
+            JSONValue(parsing: String($0.dropFirst("had ".count)))
         }
         self.init(
             ensemble: name, madeFor: version, wanted: wanted,

@@ -47,7 +47,7 @@ struct WayBack {
 /// The ensemble that a change is about.
 package enum ChangeTarget {
     /// An ensemble of this launcher; `lock` is set if the caller holds it since it read the spec.
-    case hosted(EnsembleFolder, binary: String, lock: HeldChangeLock?)
+    case hosted(EnsembleFolder, binary: String, lock: ChangeLock?)
     /// Servers that another tool starts; `authentication` is the `user:password` that may change them.
     case external(authentication: String?, roll: ExternalRoll?)
 

@@ -10,7 +10,8 @@ internal import Specs
 
 /// Observes the servers of an ensemble that the launcher runs, and changes nothing.
 struct EnsembleObserver {
-    let folder: EnsembleFolder
+    let state: EnsembleState
+    private var folder: EnsembleFolder { state.folder }
 
     /// Returns the present state of the servers.
     ///
@@ -20,7 +21,7 @@ struct EnsembleObserver {
         record: EnsembleSpec, desired: EnsembleSpec, committed: Membership?
     ) -> EnsembleView {
         var places: [Int: Place] = [:]
-        let given = folder.given(of: record)
+        let given = state.given(of: record)
         func place(_ server: ServerSpec, _ spec: EnsembleSpec) {
             places[server.id] = Place(
                 ServerFolder(server, of: spec, in: folder.path, given: given))
@@ -39,7 +40,7 @@ struct EnsembleObserver {
         }
         for member in committed?.members ?? [] {
             places[Int(member.id.rawValue), default: Place(member)].adopt(member)
-            places[member.id.number]?.place.security = folder.security
+            places[member.id.number]?.place.security = .launcher(of: folder)
         }
         let all = places.sorted { $0.key < $1.key }.map { $0.value }
         let pids = all.map { $0.files.flatMap { ServerProcess($0).pid } }

@@ -13,13 +13,17 @@ import SystemCalls
 final class FolderStore: EnsembleStore {
     let folder: EnsembleFolder
     let credential: OperatorCredential
+    /// The state before the change, with a new credential in place of a lost one.
+    let state: EnsembleState
+    let isCredentialNew: Bool
     let desired: EnsembleSpec
     /// The servers that have files, with their addresses from the committed configuration.
     private(set) var record: EnsembleSpec
     let interim: InterimPorts
     private(set) var rounds: TLSRounds
     private var nextRenewal = 0.0
-    private(set) var lock: HeldChangeLock?
+    private(set) var lock: ChangeLock?
+    private var ownsLock = false
     /// Whether the desired spec is saved in the folder, and the desired spec that was saved before.
     private var isRecorded = false
     private var before: EnsembleSpec?
@@ -27,16 +31,15 @@ final class FolderStore: EnsembleStore {
 
     /// `lock` is set if the caller holds the lock since it read the desired spec.
     init(
-        _ folder: EnsembleFolder, to desired: EnsembleSpec, holding lock: HeldChangeLock?,
+        _ folder: EnsembleFolder, to desired: EnsembleSpec, holding lock: ChangeLock?,
         tell: @escaping (Message) -> Void
     ) throws {
-        guard let record = try folder.load() else {
-            throw LauncherError(
-                .unreachable, "there is no ensemble \(folder.name); '\(run: .up)' starts one")
-        }
-        var folder = folder
-        if folder.isCredentialLost { folder.newCredential = .random() }
-        guard let credential = folder.operatorCredential ?? folder.newCredential else {
+        var state = try folder.state
+        let record = try state.requireSpec()
+        isCredentialNew = state.isCredentialLost
+        if isCredentialNew { state.credential = .random() }
+        self.state = state
+        guard let credential = state.credential else {
             throw LauncherError(
                 .failed,
                 "\(folder.name) was started by an older release, which could not change "
@@ -76,7 +79,7 @@ final class FolderStore: EnsembleStore {
         let reached = record.adoptingSettings(of: reachable)
         guard reached != record else { return }
         record = reached
-        try folder.save(record)
+        try folder.store.update { $0.spec = record }
     }
 
     func beginNextRound() { rounds.beginNext() }
@@ -84,70 +87,60 @@ final class FolderStore: EnsembleStore {
     /// Takes the lock; no other change can begin until `end`.
     func begin() throws {
         if lock == nil {
-            lock = try HeldChangeLock(folder)
+            lock = try ChangeLock(folder)
+            ownsLock = true
             // Another command may have changed the record since `init`.
-            if let now = try folder.load() { record = now.reached(like: desired) }
+            if let now = try folder.state.spec { record = now.reached(like: desired) }
         }
-        try folder.requireRecovered()
+        try folder.state.requireRecovered()
         try keeper.renew()
     }
 
     func saveDesired() throws {
         guard !isRecorded else { return }
-        try folder.requireEnoughHosts()
-        if var saved = try folder.load(), saved.ssh != record.ssh,
-            ServerFolder.all(of: record, in: folder.path).contains(where: { $0.boot != nil })
-        {
-            // After the first restart, the old login may lack the rights for that server.
-            saved.ssh = record.ssh
-            try folder.save(saved)
+        try SharedRecord(folder).requireEnoughHosts()
+        let old = try folder.state
+        // After the first restart, the old login may lack the rights for that server.
+        let hasNewLogin =
+            old.spec?.ssh != record.ssh
+            && ServerFolder.all(of: record, in: folder.path).contains { $0.boot != nil }
+        try folder.store.update {
+            guard $0.credential ?? credential == credential else {
+                throw LauncherError(
+                    "another command has just made a new credential. Type the same again")
+            }
+            if hasNewLogin { $0.spec?.ssh = record.ssh }
+            $0.credential = credential
+            $0.wanted = desired
         }
-        before = try folder.loadWanted()
-        try replaceCredential()
-        try folder.saveWanted(desired)
+        before = old.wanted
         isRecorded = true
+        guard old.credential == nil else { return }
+        tell(
+            "the administrator's password was missing: \(folder.credentialPath) is a new one, and each "
+                ++ "server restarts to learn its digest")
     }
 
     func dropDesired() throws {
         guard isRecorded else { return }
         isRecorded = false
-        if let before {
-            try folder.saveWanted(before)
-        } else {
-            try folder.forgetWanted()
-        }
+        try folder.store.update { $0.wanted = before }
     }
 
     /// Tells what is kept of a change that has failed; empty if nothing is kept.
     var leftover: Message {
-        guard let kept = try? folder.loadWanted() else { return "" }
+        guard let kept = try? folder.state.wanted else { return "" }
         let what = isRecorded || kept == desired ? "this change" : "an earlier change"
         return
             "The open steps of \(what) stay on record: \(run: .apply) continues them, "
             ++ "\(run: .apply, "--abandon") gives them up"
     }
 
-    /// Replaces a lost operator credential by a new one.
-    ///
-    /// Each server learns the new digest by a restart, as with any other setting.
-    private func replaceCredential() throws {
-        guard let new = folder.newCredential else { return }
-        try folder.makeOperatorCredential()
-        guard folder.operatorCredential == new else {
-            throw LauncherError(
-                "another command has just made a new credential. Type the same again")
-        }
-        tell(
-            "the administrator's password was missing: \(folder.path)/operator is a new one, and each "
-                ++ "server restarts to learn its digest")
-    }
-
-    func end() { lock = nil }
+    func end() { if ownsLock { lock.take()?.release() } }
 
     func finish() throws {
-        try folder.save(desired)
-        try folder.forgetWanted()
-        folder.forgetRemovedBackup()
+        try folder.store.update { $0.finishChange(with: desired) }
+        try ManagedEnsemble(folder).forgetRemovedBackup()
         try keeper.renew()
     }
 
@@ -155,7 +148,7 @@ final class FolderStore: EnsembleStore {
     func update(_ change: (inout [ServerSpec]) -> Void) throws {
         change(&record.servers)
         record.servers.sort { $0.id < $1.id }
-        try folder.save(record)
+        try folder.store.update { $0.spec = record }
     }
 
     func strangers(in committed: Membership) -> [ServerID] {
@@ -168,14 +161,14 @@ final class FolderStore: EnsembleStore {
     func record(_ view: EnsembleView) throws {
         // Otherwise the change would create an ensemble again, empty, that another command has
         // purged.
-        guard !folder.isGone else { throw folder.removal }
+        guard !folder.store.isGone else { throw folder.removal }
         try lock?.renew()
-        if isRecorded { try folder.requireEnoughHosts() }
-        guard try !isRecorded || folder.loadWanted() != nil else {
+        if isRecorded { try SharedRecord(folder).requireEnoughHosts() }
+        guard try !isRecorded || folder.state.wanted != nil else {
             throw LauncherError(
                 "another command has given up the change of \(folder.name): "
                     ++ "\(folder.path)/wanted is gone. Type: "
-                    ++ "\(run: .plan, folder.specFile ?? "SPEC")")
+                    ++ "\(run: .plan, state.specFile ?? "SPEC")")
         }
         if MonotonicClock.seconds() >= nextRenewal {
             nextRenewal = MonotonicClock.seconds() + keeper.interval
@@ -183,7 +176,7 @@ final class FolderStore: EnsembleStore {
             _ = try? keeper.tend()
         }
         guard let committed = view.committed else { return }
-        try folder.markBegun()
+        try folder.store.update { $0.hasBegun = true }
         for member in committed.members {
             guard let server = record.servers.first(where: { $0.id == member.id.number }) else {
                 continue
@@ -192,6 +185,6 @@ final class FolderStore: EnsembleStore {
                 try ServerFolder(server, of: record, in: folder.path).hasJoined()
             }
         }
-        if record.adoptPlaces(of: committed) { try folder.save(record) }
+        if record.adoptPlaces(of: committed) { try folder.store.update { $0.spec = record } }
     }
 }

@@ -12,7 +12,7 @@ extension HostedRuntime: ChangeAdvice {
     var loginAdvice: Message { RefusedLogin.advice }
     var leftover: Message { store.leftover }
     var whyUnknown: Message? {
-        folder.lostAddress?.message ?? (try? ensemble().status().whyUnknown)
+        store.state.lostAddress?.message ?? (try? ensemble().status().whyUnknown)
     }
 
     func missing(_ id: ServerID, _ limit: String) -> LauncherError {
@@ -53,9 +53,9 @@ extension HostedRuntime: ChangeAdvice {
     func refused(_ code: ErrorCode, _ step: ChangeStep) -> LauncherError {
         let text: Message =
             switch code {
-            case .noAuth where folder.isCredentialLost:
+            case .noAuth where store.isCredentialNew:
                 "the administrator's password in \(folder.path) is missing. Type: "
-                    ++ "\(folder.credentialRemedy), which makes a new one and restarts each server "
+                    ++ "\(store.state.credentialRemedy), which makes a new one and restarts each server "
                     ++ "with its digest; then the same again"
             case .noAuth:
                 "the servers do not accept the administrator's password in \(folder.path). "

@@ -70,7 +70,7 @@ final class HostedRuntime: ChangeRuntime {
 
     func observe(committed: Membership?) -> EnsembleView {
         ProcessEnding.reap()
-        return EnsembleObserver(folder: folder).observe(
+        return EnsembleObserver(state: store.state).observe(
             record: record, desired: store.reachable, committed: committed)
     }
 
@@ -79,7 +79,7 @@ final class HostedRuntime: ChangeRuntime {
         let serving = Set(view.synced.map(\.number))
         (isProved, healthy) = (true, record.servers.filter { serving.contains($0.id) })
         var proof = AddressProof(
-            folder, from: record, to: store.desired, serving: serving, tell: store.tell)
+            store.state, from: record, to: store.desired, serving: serving, tell: store.tell)
         proof.acceptsUnreached = acceptsUnreached
         return proof.obstacle
     }
@@ -122,6 +122,7 @@ final class HostedRuntime: ChangeRuntime {
     /// The ensemble with its present files and processes, and with the desired settings.
     func ensemble() throws -> ManagedEnsemble {
         var ensemble = try ManagedEnsemble(record, in: folder, binary: binary)
+        ensemble.state.credential = store.credential
         ensemble.spec = record.adoptingSettings(of: store.reachable)
         return ensemble
     }
@@ -150,7 +151,7 @@ final class HostedRuntime: ChangeRuntime {
         }
         do {
             if let joining {
-                for aside in try server.putAsideRemovedData(of: folder.identity) {
+                for aside in try server.putAsideRemovedData(of: store.state.identity) {
                     store.tell("the data of the former server in this place is now in \(aside)")
                 }
                 try server.write(toJoin: joining, in: server.fileSystem)
@@ -218,13 +219,12 @@ final class HostedRuntime: ChangeRuntime {
     func retire(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
         let version = view.committed?.version ?? 0
         if let server = record.servers.first(where: { $0.id == id.number }) {
-            try folder.rememberFormer(server)
+            try folder.store.update { $0.rememberFormer(server) }
             let files = ServerFolder(server, of: record, in: folder.path)
             if files.ensemblePath != folder.path {
                 // Do this part first: the id must stay reserved on this machine, even if the host
                 // cannot be reached.
-                try POSIXFileSystem().makeDirectory("\(folder.path)/\(id)")
-                try folder.putAside(id.number, version: version)
+                try folder.store.putAside(server: id.number, version: version, isRemote: true)
             }
             do {
                 files.host.dismantle([files])
@@ -239,7 +239,7 @@ final class HostedRuntime: ChangeRuntime {
                 // wait for its host or its disk.
                 if let problem = files.host.problem {
                     guard files.host.isRemote else { throw error }
-                    try folder.noteLeftover(id.number)
+                    try folder.store.update { $0.leftovers.insert(id.number) }
                     store.tell(
                         "server \(id) has left the ensemble, but its host cannot be reached "
                             ++ "(\(problem)). It may still run. When \(server.host) is back, the "
@@ -252,7 +252,7 @@ final class HostedRuntime: ChangeRuntime {
                 }
             }
         }
-        try folder.putAside(id.number, version: version)
+        try folder.store.putAside(server: id.number, version: version)
         try store.update { $0.removeAll { $0.id == id.number } }
         return .done
     }

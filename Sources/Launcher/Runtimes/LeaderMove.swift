@@ -46,7 +46,7 @@ package final class LeaderMove {
     /// Moves leadership to the server with this id.
     package func run(to number: Int) async throws -> LeaderMoveReport {
         let lock = try folder.map { try ChangeLock($0) }
-        defer { _ = lock }
+        defer { lock?.release() }
         let id = ServerID(Int64(number))
         do {
             let report = try await withTaskExecutorPreference(thread) { try await move(to: id) }

@@ -12,7 +12,8 @@ import SystemCalls
 /// If the roll is killed, the next one begins only after that command has ended. So two servers are
 /// never absent at the same time.
 struct RollLock: ~Copyable {
-    let descriptor: CInt
+    private let lock: FileLock
+    var descriptor: CInt { lock.descriptor }
 
     /// Takes the lock, or fails after this many seconds.
     ///
@@ -24,32 +25,23 @@ struct RollLock: ~Copyable {
         try LauncherFile.makeDirectory(home, in: POSIXFileSystem())
         // This name is free: names of ensembles never begin with a dot.
         let path = "\(home)/.\(RollLock.mark(of: spec)).roll"
-        let descriptor: CInt
-        do { descriptor = try Descriptor.open(path, [.readWrite, .create], mode: 0o600) } catch {
-            throw LauncherError(
-                "\(path): \(error). Each roll of \(name) needs this file while "
-                    + "it runs. To see who may write there: ls -ld \(home). To use another folder: "
-                    + "--dir DIR"
-            )
-        }
         let end = MonotonicClock.seconds() + seconds
-        while !Descriptor.tryLock(descriptor) {
-            do { try tick() } catch {
-                Descriptor.close(descriptor)
-                throw error
-            }
-            guard MonotonicClock.seconds() < end else {
-                Descriptor.close(descriptor)
+        var taken: FileLock?
+        repeat {
+            do { taken = try FileLock(path, seconds: 0.02) } catch {
                 throw LauncherError(
-                    "another roll of \(name) still runs, or the last command of a killed one. To "
-                        + "see the process: fuser \(path). Type the same again when it has ended")
+                    "\(path): \(error). Each roll of \(name) needs this file while it runs. To see "
+                        + "who may write there: ls -ld \(home). To use another folder: --dir DIR")
             }
-            MonotonicClock.sleep(milliseconds: 20)
+            if taken == nil { try tick() }
+        } while taken == nil && MonotonicClock.seconds() < end
+        guard let taken else {
+            throw LauncherError(
+                "another roll of \(name) still runs, or the last command of a killed one. To "
+                    + "see the process: fuser \(path). Type the same again when it has ended")
         }
-        self.descriptor = descriptor
+        lock = taken
     }
-
-    deinit { Descriptor.close(descriptor) }
 
     /// Returns the same text for the same servers, whatever the ensemble is called.
     ///

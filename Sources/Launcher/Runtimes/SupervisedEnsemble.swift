@@ -46,7 +46,7 @@ package final class SupervisedEnsemble: SupervisedServers {
         func isRunning(_ server: ServerFolder) -> Bool { ServerProcess(server).pid != nil }
         guard
             ensemble.servers.contains(where: { absentees.contains($0.server.id) && isRunning($0) }),
-            try ensemble.folder.loadWanted() == nil
+            try ensemble.folder.state.wanted == nil
         else { return }
         try ensemble.exclusively(for: "up") { ensemble in
             let running = ensemble.servers.filter(isRunning)
@@ -72,11 +72,18 @@ package final class SupervisedEnsemble: SupervisedServers {
         }
     }
 
+    /// Reads the state again, before a pass.
+    package func refresh() throws {
+        let before = ensemble.spec
+        try ensemble.refresh()
+        if ensemble.spec != before { containers = [:] }
+    }
+
     package var isChanging: Bool { ensemble.isChanging }
 
     package func instances() -> [Int: InstanceState]? {
-        guard !ensemble.folder.isGone else { return nil }
-        if !ensemble.refresh(), containers.count == ensemble.spec.servers.count,
+        guard !ensemble.folder.store.isGone else { return nil }
+        if containers.count == ensemble.spec.servers.count,
             MonotonicClock.seconds() < nextInventory,
             containers.values.allSatisfy({ ProcessUsage.of($0) != nil })
         {
@@ -95,7 +102,7 @@ package final class SupervisedEnsemble: SupervisedServers {
                     ? .stopped
                     : server.host.problem != nil
                         ? .unreachable
-                        : ensemble.folder.hold(of: server.server.id) == .stopped
+                        : ensemble.state.holds[server.server.id] == .stopped
                             ? .stopped : .crashed
         }
         return states
@@ -109,7 +116,7 @@ package final class SupervisedEnsemble: SupervisedServers {
         do {
             try ensemble.exclusively(for: "up") { ensemble in
                 let server = ensemble.servers.first { $0.server.id == id }
-                if server?.isStoppedOnPurpose == false, ensemble.folder.hold(of: id) != .stopped {
+                if server?.isStoppedOnPurpose == false, ensemble.state.holds[id] != .stopped {
                     _ = try ensemble.start(id)
                 }
             }

@@ -63,11 +63,10 @@ package struct BackupSpec: Equatable, Sendable {
 
 extension SpecReader {
     /// Reads the key `backup`.
-    mutating func backup(_ node: YAMLNode?, _ runtime: RuntimeKind) -> BackupSpec? {
-        guard let node else { return nil }
+    mutating func backup(_ node: YAMLNode) -> BackupSpec? {
         var nodes = ["folder": node]
         if case .mapping = node.content {
-            nodes = fields(node, of: "backup", known: BackupSpec.keys.map(\.name))
+            nodes = fields(node, of: "backup", known: SpecForm.backup.names)
         }
         var backup = BackupSpec()
         for (name, path) in BackupSpec.keys {

@@ -5,16 +5,13 @@ extension EnsembleSpec {
     package func adoptingSettings(of wanted: EnsembleSpec) -> EnsembleSpec {
         var spec = self
         spec.config = wanted.config
-        spec.image = wanted.image
-        spec.tls = wanted.tls
-        spec.serviceUser = wanted.serviceUser
+        Self.keys.copy(.setting, from: wanted, into: &spec)
         spec = spec.reached(like: wanted)
         for place in spec.servers.indices {
             let id = spec.servers[place].id
             guard let server = wanted.servers.first(where: { $0.id == id }) else { continue }
             spec.servers[place].config = server.config
-            spec.servers[place].binary = server.binary
-            spec.servers[place].rollMark = server.rollMark
+            ServerSpec.keys.copy(.setting, .run, from: server, into: &spec.servers[place])
             spec.servers[place].ports.admin = server.ports.admin
             spec.servers[place].ports.secureClient = server.ports.secureClient
             spec.servers[place].ports.metrics = server.ports.metrics

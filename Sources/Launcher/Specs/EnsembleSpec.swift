@@ -101,12 +101,9 @@ extension EnsembleSpec {
             }
             spec.servers.sort { $0.id < $1.id }
         }
-        spec.supervise = supervise ?? known.supervise
-        spec.serviceUser = serviceUser ?? known.serviceUser
-        spec.listen = listen ?? known.listen
-        spec.portBase = portBase ?? known.portBase
-        spec.tls = tls ?? known.tls
-        spec.applications = applications ?? known.applications
+        for key in Self.keys.all where key.isKept && key.json(self) == nil {
+            key.copy(&spec, known)
+        }
         for place in spec.servers.indices {
             let server = spec.servers[place]
             // A new port base moves the servers; an unchanged one does not.

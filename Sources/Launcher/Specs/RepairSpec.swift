@@ -30,7 +30,8 @@ package struct RepairSpec: Equatable, Sendable {
     /// Reads the text of `json`.
     package static func parse(_ text: String) -> RepairSpec? {
         var reader = SpecReader()
-        return reader.repair(try? YAMLParser.parse(text), .ssh, config: [])
+        reader.runtime = .ssh
+        return reader.repair(try? YAMLParser.parse(text))
     }
 }
 
@@ -44,19 +45,17 @@ extension SpecReader {
         return word(node, what, of: ["true", "false"]).map { $0 == "true" }
     }
 
-    /// Reads the key `repair`; `config` has the keys of zoo.cfg of all servers.
-    mutating func repair(_ node: YAMLNode?, _ runtime: RuntimeKind, config: [ConfigEntry])
-        -> RepairSpec?
-    {
+    /// Reads the key `repair`.
+    mutating func repair(_ node: YAMLNode?) -> RepairSpec? {
         guard let node else { return nil }
         var values: [String: YAMLNode] = [:]
         if case .mapping = node.content {
-            values = fields(node, of: "repair", known: ["after", "budget", "spares"])
+            values = fields(node, of: "repair", known: SpecForm.repair.names)
         } else if flag(node, "repair") != true {
             return nil
         }
         if runtime == .external { note("repair is for servers that the launcher starts", at: node) }
-        let lists = config.filter { $0.key == "4lw.commands.whitelist" }.map(\.value)
+        let lists = configs.joined().filter { $0.key == "4lw.commands.whitelist" }.map(\.value)
         if !lists.allSatisfy({ $0.contains("*") || $0.contains("mntr") }) {
             note(
                 "repair asks the leader with mntr. Add that word to 4lw.commands.whitelist",

@@ -22,10 +22,10 @@ extension SettingChange {
     package static func between(stamp old: String, _ new: String) -> [SettingChange] {
         func entries(_ stamp: String) -> [ConfigEntry] {
             let all = stamp.split(separator: "\n").compactMap { line -> ConfigEntry? in
-                guard let equals = line.firstIndex(of: "=") else { return nil }
-                let (key, value) = (String(line[..<equals]), line[line.index(after: equals)...])
-                let isUnset = value.isEmpty && ["binary", "image", "roll"].contains(key)
-                return isUnset ? nil : ConfigEntry(key: key, value: String(value))
+                guard let entry = ConfigEntry(line: String(line)) else { return nil }
+                let isUnset =
+                    entry.value.isEmpty && ["binary", "image", "roll"].contains(entry.key)
+                return isUnset ? nil : entry
             }
             // Older stamps store the image of a roll under the key `binary`.
             guard let image = all.lastIndex(where: { $0.key == "image" }),

@@ -31,7 +31,9 @@ package struct SpecDifference: Equatable, Sendable {
     private static func named(
         _ change: SettingChange, _ old: EnsembleSpec, _ new: EnsembleSpec
     ) -> SettingChange {
-        guard change.key == "binary", new.runtime == .docker else { return change }
+        guard change.key == "binary", change.old != change.new, new.runtime == .docker else {
+            return change
+        }
         return SettingChange("image", change.old ?? old.image, change.new ?? new.image)
     }
 
@@ -43,35 +45,24 @@ package struct SpecDifference: Equatable, Sendable {
         var all = BackupSpec.differences(old.backup, new.backup)
         all += between(applications: old.applications, new.applications)
         var count = 0
+        let common =
+            EnsembleSpec.keys.changes(old, new)
+            + SSHSettings.keys.changes(old.ssh ?? .init(), new.ssh ?? .init(), prefix: "ssh ")
         for server in new.servers {
             guard let before = old.servers.first(where: { $0.id == server.id }) else {
-                let role = server.isObserver ? "observer" : "participant"
-                all.append(
-                    SpecDifference(kind: .member, text: "server \(server.id) joins as \(role)"))
+                all.append(Self(kind: .member, text: "server \(server.id) joins as \(server.role)"))
                 continue
             }
             count += 1
             let settings = SettingChange.between(
                 old.config + before.config, new.config + server.config)
-            let image = SettingChange("image", old.image, new.image)
             let listen = SettingChange(
                 "listen", old.listenAddress(of: before), new.listenAddress(of: server))
-            let tls = SettingChange("tls", old.tls?.text ?? "off", new.tls?.text ?? "off")
-            let user = SettingChange(
-                "serviceUser", old.serviceUser?.description, new.serviceUser?.description)
-            let keys = settings + [image, listen, tls, user].filter { $0.old != $0.new }
-            let supervision = [
-                SettingChange("supervise", old.supervise?.description, new.supervise?.description),
-                SettingChange("repair", old.repair?.json.text, new.repair?.json.text),
-                SettingChange("zone", before.zone, server.zone),
-                SettingChange(
-                    "priority", before.priority?.description, server.priority?.description),
-            ].filter { $0.old != $0.new }.map { (Kind.reach, $0) }
             let own =
-                keys.map { (Kind.setting, $0) } + supervision
-                + before.differences(to: server).map { ($0, named($1, old, new)) }
-                + SSHSettings.differences(old.ssh, new.ssh)
-            for (kind, change) in own {
+                (settings + [listen]).map { (Kind.setting, $0) } + common
+                + ServerSpec.keys.changes(before, server).map { ($0, named($1, old, new)) }
+                + before.ports.changes(to: server.ports)
+            for (kind, change) in own where change.old != change.new {
                 if let place = changes.firstIndex(where: { $0.kind == kind && $0.change == change })
                 {
                     changes[place].servers.append(server.id)
@@ -98,84 +89,17 @@ extension [SpecDifference] {
     package var text: String { map(\.text).joined(separator: "; ") }
 }
 
-extension ServerSpec {
-    /// Returns the differences, except those in keys of zoo.cfg.
-    fileprivate func differences(
-        to new: ServerSpec
-    ) -> [(SpecDifference.Kind, SettingChange)] {
-        func port(_ key: String, _ kind: SpecDifference.Kind, _ path: KeyPath<Ports, Int?>)
-            -> (SpecDifference.Kind, SettingChange)
-        {
-            let (old, new) = (ports[keyPath: path], new.ports[keyPath: path])
-            return (kind, SettingChange("\(key) port", old.map { "\($0)" }, new.map { "\($0)" }))
-        }
-        func number(_ key: String, _ path: KeyPath<ServerSpec, Int?>)
-            -> (SpecDifference.Kind, SettingChange)
-        {
-            let (old, new) = (self[keyPath: path], new[keyPath: path])
-            return (.place, SettingChange(key, old.map { "\($0)" }, new.map { "\($0)" }))
-        }
-        let all: [(SpecDifference.Kind, SettingChange)] = [
-            (.place, SettingChange("host", host, new.host)),
-            (.place, SettingChange("clientHost", clientHost, new.clientHost)),
-            (.place, SettingChange("role", role, new.role)),
-            port("client", .place, \.optionalClient), port("quorum", .place, \.optionalQuorum),
-            port("election", .place, \.optionalElection), number("group", \.group),
-            number("weight", \.weight),
-            (.directory, SettingChange("dataDir", dataDir, new.dataDir)),
-            (.directory, SettingChange("dataLogDir", dataLogDir, new.dataLogDir)),
-            port("admin", .setting, \.admin), port("TLS", .setting, \.secureClient),
-            port("metrics", .setting, \.metrics),
-            (.run, SettingChange("binary", binary, new.binary)),
-            (.run, SettingChange("roll", rollMark, new.rollMark)),
-        ]
-        return all.filter { $0.1.old != $0.1.new }
-    }
-
-    private var role: String { isObserver ? "observer" : "participant" }
-}
-
-extension SSHSettings {
-    /// Returns the differences in how hosts are reached.
-    ///
-    /// Missing settings mean the defaults.
-    fileprivate static func differences(
-        _ old: SSHSettings?, _ new: SSHSettings?
-    ) -> [(SpecDifference.Kind, SettingChange)] {
-        let (old, new) = (old ?? SSHSettings(), new ?? SSHSettings())
-        let all: [(SpecDifference.Kind, SettingChange)] = [
-            (.directory, SettingChange("ssh directory", old.directory, new.directory)),
-            (.reach, SettingChange("ssh user", old.user, new.user)),
-            (.reach, SettingChange("ssh sudo", "\(old.sudo)", "\(new.sudo)")),
-            (
-                .reach,
-                SettingChange("ssh port", old.port.map { "\($0)" }, new.port.map { "\($0)" })
-            ),
-            (.reach, SettingChange("ssh identity", old.identity, new.identity)),
-            (.reach, SettingChange("ssh binary", old.binary, new.binary)),
-            (
-                .reach,
-                SettingChange(
-                    "ssh options", old.options.joined(separator: " "),
-                    new.options.joined(separator: " "))
-            ),
-        ]
-        return all.filter { $0.1.old != $0.1.new }
-    }
-}
-
 extension EnsembleSpec {
     /// Returns this spec with the values of another one that only the supervisor uses.
     package func supervised(like other: EnsembleSpec) -> EnsembleSpec {
         var spec = self
-        (spec.supervise, spec.repair, spec.backup) = (other.supervise, other.repair, other.backup)
+        Self.keys.copy(.reach, from: other, into: &spec)
+        spec.backup = other.backup
         spec.applications = other.applications ?? applications
         if hasOwnCA, other.hasOwnCA, tlsStage == other.tlsStage { spec.tls = other.tls }
         for (place, own) in servers.enumerated() {
             let server = other.servers.first { $0.id == own.id } ?? own
-            (spec.servers[place].zone, spec.servers[place].priority) = (
-                server.zone, server.priority
-            )
+            ServerSpec.keys.copy(.reach, from: server, into: &spec.servers[place])
         }
         return spec
     }
@@ -193,9 +117,14 @@ extension EnsembleSpec {
 }
 
 extension Ports {
-    fileprivate var optionalClient: Int? { client }
-    fileprivate var optionalQuorum: Int? { quorum }
-    fileprivate var optionalElection: Int? { election }
+    fileprivate func changes(to new: Ports) -> [(SpecDifference.Kind, SettingChange)] {
+        SpecParser.portKeys.map { key in
+            let ports = [self, new].map { $0.named.first { $0.key == key }?.port.description }
+            let change = SettingChange(
+                "\(key == "secureClient" ? "TLS" : key) port", ports[0], ports[1])
+            return (Ports.essential.contains { $0.key == key } ? .place : .setting, change)
+        }
+    }
 }
 
 extension [ConfigEntry] {

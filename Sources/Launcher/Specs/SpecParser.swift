@@ -4,17 +4,9 @@ import YAML
 
 /// Parses specs.
 package enum SpecParser {
-    package static let keys = [
-        "version", "ensemble", "runtime", "docker", "ssh", "supervise", "repair", "listen", "ports",
-        "tls", "config", "servers", "backup", "serviceUser", "applications",
-    ]
-    package static let serverKeys = [
-        "id", "host", "clientHost", "listen", "role", "ports", "dataDir", "dataLogDir", "group",
-        "weight", "zone", "priority", "config",
-    ]
-    package static let portKeys = [
-        "client", "quorum", "election", "admin", "secureClient", "metrics",
-    ]
+    static let keys = EnsembleSpec.keys.names
+    static let serverKeys = ServerSpec.keys.names
+    package static let portKeys = SpecForm.ports.names
     package static let runtimes = RuntimeKind.allCases.map(\.rawValue)
     package static let roles = ["participant", "observer"]
 
@@ -50,38 +42,25 @@ package enum SpecParser {
         let runtime =
             reader.word(fields["runtime"], "runtime", of: runtimes).flatMap(RuntimeKind.init)
             ?? .process
-        let listen = reader.listen(fields["listen"])
+        reader.runtime = runtime
         reader.portBase = reader.base(fields["ports"])
         let config = reader.config(fields["config"])
         var servers: [ServerSpec] = []
         if let node = fields["servers"] {
-            servers = reader.servers(node, config: config, runtime: runtime)
+            servers = reader.servers(node, config: config)
         } else if case .mapping = root.content {
             reader.note("servers is missing. Add a line such as: servers: 3", at: root)
         }
-        let supervise = reader.flag(fields["supervise"], "supervise")
-        let repair = reader.repair(
-            fields["repair"], runtime, config: config + servers.flatMap(\.config))
-        let image = reader.image(fields["docker"], runtime)
-        let backup = reader.backup(fields["backup"], runtime)
-        let ssh = reader.ssh(fields["ssh"], runtime)
-        let serviceUser = reader.serviceUser(fields["serviceUser"], runtime)
-        let tls = reader.tls(fields["tls"], runtime, configs: servers.map { config + $0.config })
-        let applications = reader.applications(fields["applications"], runtime)
         if runtime == .docker { SpecReader.name(&servers, in: named) }
+        var spec = EnsembleSpec(name: named, runtime: runtime, config: config, servers: servers)
+        spec.portBase = reader.portBase
+        reader.configs = servers.map { config + $0.config }
+        EnsembleSpec.keys.read(fields, into: &spec, by: &reader)
         let sorted = reader.problems.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
         var isMapping = false
         if case .mapping = root.content { isMapping = true }
         let problems = mistakes.explaining(sorted, isMapping: isMapping)
         guard !problems.contains(where: { $0.severity == .error }) else { return (nil, problems) }
-        var spec = EnsembleSpec(name: named, runtime: runtime, config: config, servers: servers)
-        (spec.supervise, spec.repair) = (supervise, repair)
-        spec.listen = listen
-        spec.portBase = reader.portBase
-        spec.backup = backup
-        spec.image = image
-        (spec.ssh, spec.serviceUser) = (ssh, serviceUser)
-        (spec.tls, spec.applications) = (tls, applications)
         if case .scalar = fields["servers"]?.content { spec.isCount = true }
         return (spec, problems)
     }

@@ -8,7 +8,7 @@ extension Applications {
     /// Reads the value of the key from a text of its own, as the chart gives it to pods.
     package init(spec text: String) throws(LauncherError) {
         var reader = SpecReader()
-        guard let found = reader.applications(try? YAMLParser.parse(text), .process),
+        guard let found = reader.applications(try? YAMLParser.parse(text)),
             reader.problems.isEmpty
         else {
             throw LauncherError(.wrong, reader.problems.first?.message ?? "applications is no YAML")
@@ -19,9 +19,9 @@ extension Applications {
 
 extension SpecReader {
     /// The leader looks through all of them for each new znode.
-    private static let applicationCountMax = 100
+    static let applicationCountMax = 100
 
-    mutating func applications(_ node: YAMLNode?, _ runtime: RuntimeKind) -> Applications? {
+    mutating func applications(_ node: YAMLNode?) -> Applications? {
         guard let node else { return nil }
         if runtime == .external {
             note("applications is for servers that the launcher or the chart starts", at: node)
@@ -62,7 +62,7 @@ extension SpecReader {
                 at: node)
         }
         let values = fields(
-            node, of: "the application \(name)", known: ["path", "certificate", "login", "quota"])
+            node, of: "the application \(name)", known: SpecForm.application.names)
         if values["path"] == nil { note("\(name) needs a path, as in {path: /\(name)}", at: node) }
         let (subjects, logins) = (
             texts(values["certificate"], "certificate"), texts(values["login"], "login")
@@ -78,7 +78,7 @@ extension SpecReader {
                 at: node)
         }
         let limits =
-            values["quota"].map { fields($0, of: "quota", known: ["znodes", "bytes"]) } ?? [:]
+            values["quota"].map { fields($0, of: "quota", known: SpecForm.quota.names) } ?? [:]
         let quota = Application.Quota(
             znodes: integer(limits["znodes"], "znodes", in: 1...Int(Int32.max)),
             bytes: size(limits["bytes"]))

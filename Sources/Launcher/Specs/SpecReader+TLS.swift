@@ -5,11 +5,8 @@ import Formats
 import YAML
 
 extension SpecReader {
-    /// `configs` has the keys of zoo.cfg of each server, after those of the ensemble.
-    mutating func tls(_ node: YAMLNode?, _ runtime: RuntimeKind, configs: [[ConfigEntry]])
-        -> TLSSpec?
-    {
-        guard let node, let tls = tls(node) else { return nil }
+    mutating func checkedTLS(_ node: YAMLNode) -> TLSSpec? {
+        guard let tls = tls(node) else { return nil }
         guard tls.certificates != .off else { return tls }
         let own = ["portUnification", "client.portUnification", "aviary.plainClients"]
         let issued = ["sslQuorum", "client.certReload", "sslQuorumReloadCertFiles"]
@@ -47,8 +44,7 @@ extension SpecReader {
                 TLSSpec($0)
             }
         }
-        let fields = fields(
-            node, of: "tls", known: ["certificates", "plainClients", "lifetime", "names"])
+        let fields = fields(node, of: "tls", known: SpecForm.tls.names)
         let isManual =
             word(fields["certificates"], "certificates", of: ["auto", "manual"]) == "manual"
         var tls = TLSSpec(isManual ? .manual : .auto)

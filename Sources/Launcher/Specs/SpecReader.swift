@@ -10,6 +10,9 @@ package struct SpecReader {
     package var portBase: Int?
     /// Where relative paths start; nil if all paths must be absolute.
     var folders: SpecFolders?
+    var runtime = RuntimeKind.process
+    /// The keys of zoo.cfg of each server, after those of the ensemble.
+    var configs: [[ConfigEntry]] = []
 
     package mutating func note(
         _ message: String, at node: YAMLNode, severity: SpecProblem.Severity = .error

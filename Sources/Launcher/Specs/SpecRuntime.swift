@@ -1,54 +1,14 @@
 // The settings of a spec for its runtime.
 
-package import YAML
+import YAML
 
 extension SpecReader {
-    private static let sshKeys = [
-        "user", "sudo", "port", "identity", "directory", "binary", "options",
-    ]
-
-    /// Reads the image of the containers.
-    package mutating func image(_ node: YAMLNode?, _ runtime: RuntimeKind) -> String? {
-        guard let node else { return nil }
-        let fields = fields(node, of: "docker", known: ["image"])
-        if runtime != .docker {
-            note("docker has an effect only with runtime: docker", at: node, severity: .warning)
-        }
-        return word(fields["image"], "image")
-    }
-
-    /// Reads how to reach the hosts.
-    package mutating func ssh(_ node: YAMLNode?, _ runtime: RuntimeKind) -> SSHSettings? {
-        guard let node else { return nil }
-        let fields = fields(node, of: "ssh", known: SpecReader.sshKeys)
-        if runtime != .ssh {
-            note("ssh has an effect only with runtime: ssh", at: node, severity: .warning)
-        }
-        var settings = SSHSettings()
-        settings.user = word(fields["user"], "user")
-        settings.sudo = flag(fields["sudo"], "sudo") ?? false
-        settings.port = integer(fields["port"], "port", in: 1...65535)
-        settings.binary = text(fields["binary"], "binary")
-        settings.identity = text(fields["identity"], "identity")
-        if let directory = text(fields["directory"], "directory"), let place = fields["directory"] {
-            if !directory.hasPrefix("/") { note("directory must begin with /", at: place) }
-            settings.directory = directory
-        }
-        if let options = fields["options"] {
-            if case .sequence(let items) = options.content {
-                settings.options = items.compactMap { text($0, "an option of ssh") }
-            } else {
-                note(
-                    "options must be a list, as in [StrictHostKeyChecking=accept-new]", at: options)
-            }
-        }
-        return settings
-    }
-
-    mutating func serviceUser(_ node: YAMLNode?, _ runtime: RuntimeKind) -> Bool? {
-        guard let node, runtime != .ssh else { return flag(node, "serviceUser") }
-        note("serviceUser has an effect only with runtime: ssh", at: node, severity: .warning)
-        return nil
+    /// Returns whether the spec has the runtime that a key needs, and warns if not.
+    @discardableResult
+    mutating func has(_ needed: RuntimeKind, for key: String, at node: YAMLNode) -> Bool {
+        guard runtime != needed else { return true }
+        note("\(key) has an effect only with runtime: \(needed)", at: node, severity: .warning)
+        return false
     }
 
     /// Gives containers host names, by which they reach each other.

@@ -23,9 +23,7 @@ extension ServerDraft {
 
 extension SpecReader {
     /// Reads the servers from a number or a list, and returns them in ascending order of ids.
-    package mutating func servers(
-        _ node: YAMLNode, config: [ConfigEntry], runtime: RuntimeKind
-    ) -> [ServerSpec] {
+    package mutating func servers(_ node: YAMLNode, config: [ConfigEntry]) -> [ServerSpec] {
         let isOneMachine = runtime == .docker
         guard case .sequence(let items) = node.content else {
             guard let count = integer(node, "servers, if it is not a list,", in: 0...255) else {
@@ -45,7 +43,7 @@ extension SpecReader {
         var ids: [ServerID] = []
         var drafts: [ServerDraft] = []
         for item in items {
-            guard let draft = draft(item, config: config, runtime: runtime) else { continue }
+            guard let draft = draft(item, config: config) else { continue }
             let id = ServerID(Int64(draft.server.id))
             let types = (config + draft.server.config).last { $0.key == "extendedTypesEnabled" }
             let refusal = ServerID.refusal(
@@ -70,9 +68,7 @@ extension SpecReader {
         return drafts.map(\.server)
     }
 
-    private mutating func draft(
-        _ node: YAMLNode, config common: [ConfigEntry], runtime: RuntimeKind
-    ) -> ServerDraft? {
+    private mutating func draft(_ node: YAMLNode, config common: [ConfigEntry]) -> ServerDraft? {
         let fields = fields(node, of: "a server", known: SpecParser.serverKeys)
         if fields["id"] == nil, case .mapping = node.content {
             note("id is missing", at: node)
@@ -85,7 +81,6 @@ extension SpecReader {
                 "clientHost is only for runtime: external. To choose the client address of this server, "
                     + "use listen", at: node)
         }
-        let listen = listen(fields["listen"])
         let role = word(fields["role"], "role", of: SpecParser.roles)
         var portNodes: [String: YAMLNode] = [:]
         var chosen: [String: Int] = [:]
@@ -104,21 +99,14 @@ extension SpecReader {
                     wanted: isClosed ? closing : nil)
             }
         }
-        let isHere = [.process, .docker].contains(runtime)
-        let dataDir = folder(fields["dataDir"], "dataDir", isHere: isHere)
-        let dataLogDir = folder(fields["dataLogDir"], "dataLogDir", isHere: isHere)
-        let group = integer(fields["group"], "group", in: 0...Int(Int32.max))
-        let weight = integer(fields["weight"], "weight", in: 0...1_000_000)
         let config = config(fields["config"], common: common)
-        guard let id else { return nil }
         var server = ServerSpec(
-            id: id, host: host, isObserver: role == "observer", ports: Ports(place: 0),
+            id: id ?? 0, host: host, isObserver: role == "observer", ports: Ports(place: 0),
             arePortsChosen: ["client", "quorum", "election"].contains { chosen[$0] != nil },
-            dataDir: dataDir, dataLogDir: dataLogDir, group: group, weight: weight, config: config)
+            config: config)
         server.clientHost = clientHost
-        server.listen = listen
-        server.zone = token(fields["zone"], "zone")
-        server.priority = integer(fields["priority"], "priority", in: 0...1000)
+        ServerSpec.keys.read(fields, into: &server, by: &self)
+        guard id != nil else { return nil }
         return ServerDraft(
             server: server, node: fields["id"] ?? node, ports: portNodes, chosen: chosen)
     }

@@ -1,6 +1,7 @@
 internal import AviaryRecords
 internal import DataHistory
 internal import Dispatch
+import ServerHosts
 internal import Storage
 internal import Synchronization
 
@@ -43,8 +44,7 @@ final class Auditor: Sendable {
     private func progress(in part: String) -> FileAudit {
         state.withLock { state in
             if let known = state.progress[part] { return known }
-            let bytes = (try? AtomicFile.read(file(of: part), in: fileSystem)) ?? nil
-            let audit = FileAudit(bytes.map { String(decoding: $0, as: UTF8.self) })
+            let audit = FileAudit(try? LauncherFile.text(file(of: part), in: fileSystem))
             state.progress[part] = audit
             return audit
         }

@@ -81,7 +81,11 @@ package struct BackupJob {
             Remedy(.restore, [word, "--to", "TIME"] + target)
         }
         if directory != nil {
-            source.remember(folder)
+            do { try source.remember(folder) } catch {
+                say(
+                    "a restore finds this backup only by its path: "
+                        ++ LauncherError(describing: error).message)
+            }
             try? BackupOptions.write(
                 [
                     ("--keep", keep?.text), ("--command", command),

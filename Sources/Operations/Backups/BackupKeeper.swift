@@ -48,16 +48,15 @@ package final class BackupKeeper {
     }
 
     /// Starts the backup if that is due, and does not wait.
-    package func tend(tell: (Message) -> Void) {
-        guard let spec = try? folder.load() else { return }
+    package func tend(_ ensemble: ManagedEnsemble, tell: (Message) -> Void) {
         let isRunning = !processes().isEmpty
         if wasRunning, !isRunning {
-            let reason = folder.backupReport?.problem.map { ": \($0)" } ?? ""
+            let reason = ensemble.ownBackupReport?.problem.map { ": \($0)" } ?? ""
             tell("the backup has stopped\(reason)")
         }
         wasRunning = isRunning
         let now = MonotonicClock.seconds()
-        guard starts.isDue(spec.backup, isRunning: isRunning, now: now) else { return }
+        guard starts.isDue(ensemble.spec.backup, isRunning: isRunning, now: now) else { return }
         do {
             (child, wasRunning) = (try start(), true)
             tell("started the backup, with its log in \(folder.backupLogPath)")
@@ -67,13 +66,14 @@ package final class BackupKeeper {
     /// Restarts a backup that runs another program than `binary`, as after an upgrade.
     ///
     /// Only Linux shows the program of a process.
-    package func restartIfOutdated(tell: (Message) -> Void) {
-        guard let pid = folder.backupProcess, let running = FileStatus("/proc/\(pid)/exe"),
+    package func restartIfOutdated(_ ensemble: ManagedEnsemble, tell: (Message) -> Void) {
+        guard let pid = BackupReport.process(in: folder),
+            let running = FileStatus("/proc/\(pid)/exe"),
             FileStatus(binary)?.isSameFile(as: running) == false
         else { return }
         stop()
         starts = BackupStarts()
-        tend(tell: tell)
+        tend(ensemble, tell: tell)
     }
 
     /// Ends the backup, even if another process started it, and waits for its exit.
@@ -96,7 +96,7 @@ package final class BackupKeeper {
         do {
             if let pid = child, try Processes.collect(pid) != nil { child = nil }
         } catch { child = nil }
-        return [child, folder.backupProcess].compactMap(\.self)
+        return [child, BackupReport.process(in: folder)].compactMap(\.self)
     }
 
     private func start() throws -> Int32 {
@@ -106,9 +106,7 @@ package final class BackupKeeper {
         }
         let log = try Descriptor.open(path, [.write, .create, .append], mode: 0o600)
         defer { Descriptor.close(log) }
-        let home = String(folder.path.dropLast(folder.name.count + 1))
         return try Processes.spawn(
-            binary, ["backup", BackupKeeper.flag, "--ensemble", folder.name, "--dir", home],
-            [(log, 1), (log, 2)])
+            binary, ["backup", BackupKeeper.flag] + folder.options, [(log, 1), (log, 2)])
     }
 }

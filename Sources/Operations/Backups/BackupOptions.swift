@@ -21,7 +21,6 @@ package enum BackupOptions {
 
     /// Returns the options as the words of a command; none if they are unknown.
     package static func read(in folder: String) -> String {
-        let bytes = (try? AtomicFile.read(file(in: folder), in: POSIXFileSystem())) ?? nil
-        return String(decoding: bytes ?? [], as: UTF8.self)
+        (try? LauncherFile.text(file(in: folder))) ?? ""
     }
 }

@@ -64,9 +64,9 @@ package struct BackupSource: Sendable {
         var spec = found.spec
         let keys = spec.config + (spec.servers.first?.config ?? [])
         let tls = spec.tls?.keys(folder: found.folder.backupTLSPath, config: keys) ?? []
-        spec.config = found.folder.given(of: spec) + tls + spec.config
+        spec.config = found.state.given(of: spec) + tls + spec.config
         var ensemble = try BackupSource.ensemble(spec, name)
-        ensemble.formerIdentities = found.folder.formerIdentities
+        ensemble.formerIdentities = found.state.formerIdentities
         if spec.runtime == .docker, let server = found.servers.first {
             try ensemble.run(beside: server)
             // A renewal replaces the files, and a container sees that only in a mounted folder.
@@ -97,12 +97,10 @@ package struct BackupSource: Sendable {
     }
 
     /// Lets the doctor know of a backup.
-    func remember(_ folder: String) {
-        guard managedName != nil, case .managed(let found)? = try? own() else {
-            try? home.noteBackup(in: folder)
-            return
-        }
-        try? found.folder.noteBackup(in: folder)
+    func remember(_ folder: String) throws {
+        // A service or a pod may have no home, and then only the doctor misses this.
+        guard let own = managedFolder else { return (try? home.noteBackup(in: folder)) ?? () }
+        try own.store.update { $0.backups.moveToEnd(folder) }
     }
 
     private static func ensemble(_ spec: EnsembleSpec, _ name: String) throws -> ObservedEnsemble {

@@ -2,6 +2,7 @@ internal import AviaryJute
 internal import DataHistory
 package import Ensembles
 package import Formats
+import ServerHosts
 internal import Storage
 import SystemCalls
 
@@ -41,9 +42,8 @@ package struct BackupStatus: Equatable, Sendable {
 
     /// Reads the status of a backup; nil if the folder is none.
     package init?(of folder: String) {
-        let bytes = try? AtomicFile.read(BackupStatus.path(in: folder), in: POSIXFileSystem())
-        guard let bytes = bytes ?? nil,
-            let json = JSONValue(parsing: String(decoding: bytes, as: UTF8.self)),
+        guard let text = try? LauncherFile.text(BackupStatus.path(in: folder)),
+            let json = JSONValue(parsing: text),
             let written = json["writtenMs"]?.integer
         else { return nil }
         self.init(

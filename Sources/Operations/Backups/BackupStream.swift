@@ -75,7 +75,7 @@ package struct BackupStream {
             snapshot = nil
             return piece + TarHeader.padding(after: sending.size)
         }
-        let name = EnsembleFolder.sealedName
+        let name = SharedRecord.fileName
         if log != nil, let new = try? AtomicFile.read("\(path)/\(name)", in: fileSystem),
             new != record
         {

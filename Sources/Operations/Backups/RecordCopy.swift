@@ -21,7 +21,7 @@ package final class RecordCopy {
 
     func update() {
         do {
-            try owner?.copyRecord(into: folder)
+            try owner.map(SharedRecord.init)?.copy(into: folder)
             problem = nil
         } catch {
             let text = "\(Self.complaint): \(LauncherError(describing: error).description)"

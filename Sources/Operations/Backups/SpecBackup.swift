@@ -13,6 +13,7 @@ package final class SpecBackup {
     private let folder: EnsembleFolder
     private var report: BackupReport
     private var nextReport = 0.0
+    private var hasClaimed = false
     /// The writing of each server's note; a host that is away must not delay the others.
     private var writers: [Int: (queue: DispatchQueue, group: DispatchGroup)] = [:]
 
@@ -29,8 +30,11 @@ package final class SpecBackup {
     ) async throws {
         let folder = ensemble.folder
         // `down` stops the servers and then the owner of the lock. So in this order, no backup is left.
-        guard try lock(folder), !ensemble.isStopped, let spec = try folder.load()?.backup,
-            let report = folder.backupReport
+        let lock = try FileLock(folder.backupLockPath, note: "\(OwnProcess.id)\n", seconds: 0.3)
+        defer { lock?.release() }
+        let present = try ManagedEnsemble(folder)
+        guard lock != nil, !present.isStopped, let spec = present.spec.backup,
+            let report = present.ownBackupReport
         else { return }
         let own = SpecBackup(folder, report)
         var job = BackupJob(of: source)
@@ -41,13 +45,15 @@ package final class SpecBackup {
         job.report = own.take
         defer { own.finish() }
         do {
-            if let path = spec.folder, folder.identity != nil { try requireKnownOwner(of: path) }
+            if let path = spec.folder, present.state.identity != nil {
+                try requireKnownOwner(of: path)
+            }
             try await job.run(
                 advise: { _ in },
                 say: { say("\(HistoryText.time(WallClock.milliseconds())) \($0)") },
                 until: { time in
-                    if folder.isGone { return true }
-                    if let now = try? folder.load(), now.backup != spec { return true }
+                    if folder.store.isGone { return true }
+                    if let now = try? folder.state.spec, now.backup != spec { return true }
                     return await isOver(time)
                 })
             own.report.problem = nil
@@ -66,27 +72,24 @@ package final class SpecBackup {
             .misused, "\(path) has a backup that does not name its ensemble. Choose another folder")
     }
 
-    /// Takes the lock until the process ends; returns false if another backup has it.
-    private static func lock(_ folder: EnsembleFolder) throws -> Bool {
-        let lock = try Descriptor.open(folder.backupLockPath, [.readWrite, .create], mode: 0o600)
-        // A process that only checks the lock holds it for a moment.
-        for _ in 0..<15 {
-            if Descriptor.tryLock(lock) {
-                Descriptor.overwrite(lock, with: "\(OwnProcess.id)\n")
-                return true
-            }
-            MonotonicClock.sleep(milliseconds: 20)
-        }
-        Descriptor.close(lock)
-        return false
-    }
-
     private func take(_ status: BackupStatus, delivered: Int64?) {
         report.complete = delivered ?? report.complete
         report.problem = status.problem ?? status.command
         report.trial = status.trial ?? report.trial
         guard MonotonicClock.seconds() >= nextReport else { return }
         nextReport = MonotonicClock.seconds() + 1
+        do {
+            // The other machines must know that their backups are the older ones now.
+            if !hasClaimed, let delivered, delivered >= report.time {
+                if try folder.state.spec?.runtime == .ssh {
+                    try BackupSite.claim(report.folder, for: folder, at: delivered)
+                }
+                hasClaimed = true
+            }
+        } catch {
+            report.problem =
+                "\(RecordCopy.complaint): \(LauncherError(describing: error).description)"
+        }
         publish()
     }
 
@@ -94,11 +97,11 @@ package final class SpecBackup {
         publish()
         let end = DispatchTime.now() + .seconds(5)
         for writer in writers.values { _ = writer.group.wait(timeout: end) }
-        folder.forgetRemovedBackup()
+        try? ManagedEnsemble(folder).forgetRemovedBackup()
     }
 
     private func publish() {
-        guard let spec = try? folder.load(), spec.backup != nil else { return }
+        guard let spec = try? folder.state.spec, spec.backup != nil else { return }
         LauncherFile.writeNote(
             report.stored.text + "\n", to: folder.backupReportPath, POSIXFileSystem())
         for server in ServerFolder.all(of: spec, in: folder.path) {

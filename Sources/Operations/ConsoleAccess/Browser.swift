@@ -14,7 +14,7 @@ package enum Browser {
     /// user can read, and the file leads to the page.
     package static func openConsole(_ address: String, of folder: EnsembleFolder) throws -> Bool {
         let file = folder.path + "/console.html"
-        let credential = folder.operatorCredential?.authentication
+        let credential = try? folder.state.credential?.authentication
         try LauncherFile.write(page(to: address, as: credential), to: file)
         return open(file)
     }

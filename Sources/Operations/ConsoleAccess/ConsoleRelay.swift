@@ -71,22 +71,21 @@ package enum ConsoleRelay {
             throw LauncherError(.unreachable, "\(ensemble.folder.name) has no server \(server)")
         }
         let path = "\(ensemble.folder.path)/\(isOnlyForFindings ? "findings" : "console")-\(server)"
-        let lock: CInt
-        do { lock = try Descriptor.open(path, [.readWrite, .create], mode: 0o600) } catch {
+        let lock: FileLock?
+        do { lock = try FileLock(path, seconds: 0) } catch {
             throw LauncherError("\(path): \(error)")
         }
-        defer { Descriptor.close(lock) }
-        guard Descriptor.tryLock(lock) else { return announce(try runningPort(in: path)) }
-        Descriptor.overwrite(lock, with: "")
+        guard let lock else { return announce(try runningPort(in: path)) }
+        defer { lock.release() }
         let relay = isOnlyForFindings ? nil : try relay(to: port, of: folder, in: ensemble.folder)
-        Descriptor.overwrite(lock, with: "\(relay?.port ?? port)\n")
+        Descriptor.overwrite(lock.descriptor, with: "\(relay?.port ?? port)\n")
         announce(String(relay?.port ?? port))
         var target = (server: folder, port: port)
         while keep(
             relay,
             RelayedExamination(of: ensemble.folder, for: target.server.server.id, at: target.port),
             for: target.server, of: ensemble.folder, waitForStop),
-            let spec = try? ensemble.folder.load()
+            let spec = try? ensemble.folder.state.spec
         {
             let all = ServerFolder.all(of: spec, in: ensemble.folder.path)
             guard
@@ -106,11 +105,11 @@ package enum ConsoleRelay {
         let server = folder.server.id
         // A spec can name a super user of its own.
         let named = folder.settings.access.superDigest
-        let ofSpec = named == home.operatorCredential?.digest ? nil : named
+        let ofSpec = named == (try? home.state.credential)?.digest ? nil : named
         let relay = try PortRelay(to: port, at: folder.adminHost, of: folder) { claim in
             // The time to compare digests tells nothing about the password.
             let digest = OperatorCredential(authentication: claim).digest
-            return digest == ofSpec || digest == home.operatorCredential?.digest
+            return digest == ofSpec || digest == (try? home.state.credential)?.digest
         }
         guard let relay else {
             throw LauncherError("server \(server) is on this machine, and needs no relay")
@@ -142,22 +141,24 @@ package enum ConsoleRelay {
         let server = files.server
         var lastUse = MonotonicClock.seconds()
         var lastCheck = lastUse, lastProbe = lastUse
-        let stage = (try? folder.load())?.tlsStage
-        while !waitForStop(), !folder.isGone {
+        let stage = (try? folder.state.spec)?.tlsStage
+        while !waitForStop(), !folder.store.isGone {
             let now = MonotonicClock.seconds()
             let isInUse = relay?.isInUse ?? examination.isWatched
             if isInUse { lastUse = now }
             // Without a port, only the answer to the findings tells whether a page is open.
             if isInUse || relay == nil { examination.renew() }
             if now - lastUse > idleSecondsMax { break }
-            if isInUse, relay != nil, now - lastProbe > 3, (try? folder.load())?.tlsStage == stage {
+            if isInUse, relay != nil, now - lastProbe > 3,
+                (try? folder.state.spec)?.tlsStage == stage
+            {
                 if ProbeAddress.ask("srvr", [files.clientPlace]) == [nil] { return true }
                 lastProbe = now
             }
             guard now - lastCheck > secondsBetweenChecks else { continue }
             lastCheck = now
             // The server can have moved. One that is only stopped comes back.
-            let spec = try? folder.load()
+            let spec = try? folder.state.spec
             let present = spec?.servers.first { $0.id == server.id }
             if spec?.tlsStage != stage { break }
             if present?.host != server.host || present?.ports.admin != server.ports.admin { break }

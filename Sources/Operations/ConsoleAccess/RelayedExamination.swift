@@ -49,7 +49,8 @@ final class RelayedExamination: Sendable {
     private func examine() {
         // A console believes only an administrator. Without this credential, it keeps what its servers
         // notice.
-        guard let credential = folder.operatorCredential, let spec = (try? folder.load()) ?? nil,
+        guard let state = try? folder.state, let credential = state.credential,
+            let spec = state.spec,
             // The port may have got TLS since the last time.
             let files = spec.servers.first(where: { $0.id == server })
                 .map({ ServerFolder($0, of: spec, in: folder.path) }),

@@ -22,9 +22,9 @@ extension Doctor {
         if !ensemble.spec.hasApplications, facts.servers.contains(where: \.hasApplications) {
             return [applicationsOfData]
         }
-        let (spec, revoked) = (ensemble.spec, CertificateKeeper(ensemble.folder).revoked)
+        let (spec, revoked) = (ensemble.spec, ensemble.state.revoked)
         guard spec.hasApplications || !revoked.isEmpty, !ensemble.isChanging else { return [] }
-        let census = ClientCensus(of: spec, in: ensemble.folder)
+        let census = ClientCensus(of: spec, in: ensemble.state)
         let differs = census.policies.contains {
             $0.applications != spec.applications ?? $0.applications
                 || !revoked.isSubset(of: $0.revoked)

@@ -16,7 +16,7 @@ extension Doctor {
     private static func applications(of ensemble: ManagedEnsemble) -> [Finding] {
         guard ensemble.spec.hasOwnCA else { return [] }
         let now = Int64(WallClock.seconds())
-        return CertificateKeeper(ensemble.folder).issued.filter { $0.isDue(now: now) }.map {
+        return ensemble.state.issued.filter { $0.isDue(now: now) }.map {
             let date = CalendarDate.parts(milliseconds: $0.end * 1000).date
             return Finding(
                 "application-certificate-ending", .warning,
@@ -40,10 +40,22 @@ extension Doctor {
             ]
         }
         do { try CertificateKeeper(ensemble.folder).requireRightClock(for: record) } catch {
-            return [Finding("clock-wrong", .error, error.description, remedy: "date -u")]
+            return [Finding("clock-wrong", .error, "\(error)", remedy: "date -u")]
+        }
+        do { try CertificateKeeper(ensemble.folder).requireAuthorityOfServers() } catch {
+            let text = "the servers have another CA than \(ensemble.folder.authorityPath)"
+            let remedy = LauncherError(describing: error).remedies.first ?? Remedy(.doctor, [])
+            return [
+                Finding(
+                    "folder-outdated", .error, text,
+                    preparation: "use the newer folder. If that is lost: ", remedy: "\(remedy)")
+            ]
         }
         var findings: [Finding] = []
-        let due = holders.filter { $0.state == .outdated }
+        // A supervisor that takes over renews the certificate of its backup first.
+        let due = holders.filter {
+            $0.state == .outdated && ($0.id != nil || ensemble.supervisorElsewhere == nil)
+        }
         if !due.isEmpty {
             let hasEnded = due.contains { Double($0.stored?.end ?? .max) < WallClock.seconds() }
             findings.append(

@@ -55,11 +55,14 @@ extension Doctor {
     }
 
     /// Judges the backup that the spec asks for; no other backup makes up for it.
-    static func examine(_ report: BackupReport, in folder: EnsembleFolder) -> [Finding] {
-        let log = Message("tail \(ShellWord.quoted(folder.backupLogPath))")
+    static func examine(_ report: BackupReport, in state: EnsembleState) -> [Finding] {
+        let folder = state.folder
+        let log: Message =
+            report.elsewhere.map { "on \($0), type: \(run: .doctor)" }
+            ?? Message("tail \(ShellWord.quoted(folder.backupLogPath))")
         let text = "the \(report.summary)"
         var findings: [Finding] = []
-        if report.pid == nil {
+        if !report.isRunning {
             let start: Message = "\(run: .up, "--detach", "--ensemble", folder.name)"
             findings.append(
                 Finding(
@@ -70,7 +73,7 @@ extension Doctor {
             findings.append(Finding("record-behind", .warning, problem, remedy: log))
         }
         guard let reason = report.trial?.problem else { return findings }
-        let apply = Remedy(.apply, [folder.specFile.map(ShellWord.quoted) ?? "SPEC"])
+        let apply = Remedy(.apply, [state.specFile.map(ShellWord.quoted) ?? "SPEC"])
         return findings + [
             failedTrial(
                 reason, remedy: "write a new folder for the backup into the spec, then: \(apply)")

@@ -15,18 +15,18 @@ extension Doctor {
         -> [Finding]
     {
         if let finding = refusedRecord(of: ensemble.folder) { return [finding] }
+        var ensemble = ensemble
+        try ensemble.refresh()
         var facts = try DoctorVisit(ensemble).facts()
-        let backup = ensemble.folder.backupReport.map {
-            ensemble.folder.supervisorElsewhere == nil ? examine($0, in: ensemble.folder) : []
-        }
-        if backup == nil { facts.findBackups(of: ensemble.folder, in: home) }
+        let backup = ensemble.backupReport.map { examine($0, in: ensemble.state) }
+        if backup == nil { facts.findBackups(of: ensemble.state, in: home) }
         facts.readCertificates(of: ensemble)
-        let lost = ensemble.folder.lostAddress.map {
+        let lost = ensemble.state.lostAddress.map {
             [Finding("address-lost", .error, $0.text, remedy: $0.remedy)]
         }
         let first = (lost ?? []) + automaticTLS(of: ensemble) + shadowedPorts(of: ensemble)
         return first + peerPorts(of: ensemble, facts) + examine(facts)
-            + supervision(of: ensemble) + leftovers(of: ensemble.folder)
+            + supervision(of: ensemble) + leftovers(of: ensemble)
             + unsavedRecord(of: ensemble.folder) + access(of: ensemble, facts) + (backup ?? [])
     }
 
@@ -95,10 +95,10 @@ extension Doctor {
 extension DoctorFacts {
     /// Finds the backups that were begun on this machine.
     ///
-    /// `folder` is that of an ensemble of the launcher. Backups of others are found by their members.
-    fileprivate mutating func findBackups(of folder: EnsembleFolder? = nil, in home: EnsembleHome) {
-        let others = home.backups.filter { BackupStatus.isBackup($0, of: wanted) }
-        let known = (others + (folder?.backups ?? [])).compactMap { path in
+    /// `state` is that of an ensemble of the launcher. Backups of others are found by their members.
+    fileprivate mutating func findBackups(of state: EnsembleState? = nil, in home: EnsembleHome) {
+        let others = ((try? home.backups()) ?? []).filter { BackupStatus.isBackup($0, of: wanted) }
+        let known = (others + (state?.backups ?? [])).compactMap { path in
             BackupStatus.awaited(in: path).map { (path: path, status: $0) }
         }
         let now = Int64(WallClock.seconds() * 1000)

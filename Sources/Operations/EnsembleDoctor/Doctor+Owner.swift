@@ -32,6 +32,16 @@ extension Doctor {
         switch check.refusal(of: place) {
         case nil: return nil
         case .ofEnsemble(let other):
+            // No majority could send the data, and the launcher is more likely to be wrong.
+            let alike = facts.servers.count { $0.data.identity?.identity?.ensemble == other }
+            if let file = facts.identityPath, alike * 2 > facts.servers.count {
+                return found(
+                    "data-foreign", server,
+                    "most servers have the data of \(other), and the launcher expects \(facts.identity ?? "")",
+                    remedy:
+                        "echo \(word(other)) > \(word(file)) && \(command(.up))   # if that is the right data"
+                )
+            }
             return emptied(
                 "data-foreign", server, path, "\(path) holds the data of another ensemble, \(other)"
             )

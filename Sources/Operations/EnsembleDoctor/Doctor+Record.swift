@@ -8,7 +8,7 @@ import Specs
 extension Doctor {
     /// Returns why the folder cannot follow the record; any other finding would rest on old facts.
     static func refusedRecord(of folder: EnsembleFolder) -> Finding? {
-        do { try folder.synchronize() } catch {
+        do { try SharedRecord(folder).synchronize() } catch {
             let error = LauncherError(describing: error)
             guard let remedy = error.remedies.first, remedy.subcommand == .attach else {
                 return nil
@@ -21,7 +21,8 @@ extension Doctor {
     }
 
     static func unsavedRecord(of folder: EnsembleFolder) -> [Finding] {
-        guard let text = folder.shareOrExplain() else { return [] }
+        SharedRecord(folder).synchronizeOrWarn()
+        guard let text = folder.store.takeWarning() else { return [] }
         return [
             Finding(
                 "record-behind", .warning, text, preparation: "remove the cause, then: ",
@@ -29,17 +30,8 @@ extension Doctor {
         ]
     }
 
-    static func leftovers(of folder: EnsembleFolder) -> [Finding] {
-        let leftovers: [ServerFolder]
-        do { leftovers = try folder.leftovers() } catch {
-            return [
-                Finding(
-                    "server-left-over", .warning,
-                    "the former servers cannot be checked, and may still serve clients: \(error)",
-                    remedy: "\(run: .doctor)   # after you have made that file readable")
-            ]
-        }
-        return leftovers.map {
+    static func leftovers(of ensemble: ManagedEnsemble) -> [Finding] {
+        ensemble.leftovers().map {
             let isBack = $0.host.problem == nil
             return Finding(
                 "server-left-over", isBack ? .warning : .hint,

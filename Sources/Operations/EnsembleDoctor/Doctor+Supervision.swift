@@ -12,16 +12,22 @@ extension Doctor {
         var findings =
             services(of: ensemble) + zones(of: ensemble.spec) + unknownSpares(of: ensemble.spec)
         if ensemble.spec.repair?.spares.isEmpty == false,
-            let desired = try? DesiredState(ensemble.folder),
-            desired.spec.servers.allSatisfy({ desired.spares(for: $0.id).isEmpty })
+            let desired = try? DesiredState(ensemble.state),
+            case let bare = desired.spec.servers.map(\.id).filter({
+                desired.spares(for: $0).isEmpty
+            }), !bare.isEmpty
         {
+            let isAll = bare.count == desired.spec.servers.count
+            let ids = bare.map(String.init).joined(separator: " or ")
             findings.append(
                 Finding(
-                    "spares-used-up", .warning,
-                    "no spare host is left, so a lost host is not replaced",
+                    isAll ? "spares-used-up" : "spare-missing", isAll ? .warning : .hint,
+                    isAll
+                        ? "no spare host is left, so a lost host is not replaced"
+                        : "no spare host can replace server \(ids) and keep the spread over the zones",
                     preparation: "add one to the spec, then: ", remedy: "\(run: .apply, "SPEC")"))
         }
-        let state = SupervisorState(ensemble.folder)
+        let state = SupervisorState(ensemble)
         if ensemble.spec.isSupervised, state.pid == nil, state.elsewhere == nil, !ensemble.isStopped
         {
             findings.append(

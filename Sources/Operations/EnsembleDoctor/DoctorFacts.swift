@@ -30,6 +30,8 @@ package struct DoctorFacts: Equatable, Sendable {
     package var specFile: String?
     /// Whether the ensemble ever had a leader, so that a majority must have data.
     package var hasBegun = true
+    /// The launcher's file with the identity.
+    package var identityPath: String?
     /// Whether servers that cannot be asked decide if there is a quorum.
     package var isQuorumUnknown = false
     /// Whether no server was started yet.

@@ -34,12 +34,12 @@ extension ManagedEnsemble {
                 try server.fileSystem.makeDirectory(path)
             }
         case .start(let id): _ = try start(id)
-        case .removeLeftovers: try folder.removeLeftoversUnderLock { _ in }
+        case .removeLeftovers: try removeLeftoversUnderLock { _ in }
         case .renewCertificates: try CertificateKeeper(folder).renew()
         case .resume(let id):
             guard let server = servers.first(where: { $0.server.id == id }) else { return }
             try ServerProcess(server).signal(.resume)
-            folder.setHold(nil, id)
+            try folder.store.update { $0.holds[id] = nil }
         case .makePrivate(let path):
             do { try Files.setMode(0o600, of: path) } catch {
                 throw StorageError(.permission, "its permissions cannot be changed", path: path)

@@ -29,9 +29,9 @@ struct DoctorVisit {
         let lags = status.lags { ensemble.status() }
         // After an interrupted change, running servers may still need the settings of the desired
         // spec.
-        let wanted = try ensemble.folder.loadWanted() ?? ensemble.spec
+        let wanted = try ensemble.folder.state.wanted ?? ensemble.spec
         let spec = ensemble.spec.adoptingSettings(of: wanted)
-        let given = ensemble.folder.given(of: ensemble.spec)
+        let given = ensemble.state.given(of: ensemble.spec)
         let servers = ensemble.servers.map { folder in
             var facts = observe(folder)
             if facts.unreachable == nil {
@@ -55,21 +55,22 @@ struct DoctorVisit {
         var facts = DoctorFacts(
             ensemble: ensemble.folder.name,
             wanted: try wanted.membership(), servers: servers)
-        facts.identity = ensemble.folder.identity
+        facts.identityPath = ensemble.folder.identityPath
+        facts.identity = ensemble.state.identity
         facts.committed = committed(status.leader)
         facts.hasBegun = (try? ensemble.hasBegun()) ?? false
-        facts.isChangeInterrupted = ensemble.folder.hasOpenChange && !ensemble.isChanging
-        facts.isRestoreInterrupted = ensemble.folder.hasOpenRestore && !ensemble.isChanging
-        facts.openRecovery = ensemble.folder.openRecovery
-        facts.specOnRecord = ensemble.folder.staleSpecFile == nil ? ensemble.folder.specFile : nil
+        facts.isChangeInterrupted = ensemble.hasOpenChange && !ensemble.isChanging
+        facts.isRestoreInterrupted = ensemble.state.hasOpenRestore && !ensemble.isChanging
+        facts.openRecovery = ensemble.state.openRecovery
+        facts.specOnRecord = ensemble.state.staleSpecFile == nil ? ensemble.state.specFile : nil
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.isQuorumUnknown = status.isQuorumUnknown
         facts.treeGroups = status.treeGroups()
         facts.findReached(ensemble.servers, runtime: ensemble.spec.runtime)
         facts.canGrow = ensemble.spec.runtime != .ssh
         if ensemble.spec.runtime == .process { facts.openFilesMax = OwnProcess.openFilesMax }
-        if ensemble.folder.operatorCredential != nil {
-            let file = ensemble.folder.path + "/operator"
+        if ensemble.state.credential != nil {
+            let file = ensemble.folder.credentialPath
             facts.credentialFile = file
             facts.isCredentialPublic = MachineProbe.isOpenToOthers(file)
         }
@@ -109,7 +110,7 @@ struct DoctorVisit {
         guard !isPassive else { return facts }
         facts.takenPorts = folder.host.taken(folder.server.ports).map { taken in
             var taken = taken
-            taken.holder = ensemble.folder.holder(of: taken.port)
+            taken.holder = EnsembleHome.holder(of: taken.port, beside: ensemble.folder)
             return taken
         }
         return facts
@@ -167,9 +168,7 @@ struct DoctorVisit {
     }
 
     private func read(_ path: String, _ folder: ServerFolder) -> String? {
-        ((try? AtomicFile.read(path, in: folder.fileSystem)) ?? nil).map {
-            String(decoding: $0, as: UTF8.self)
-        }
+        folder.text(of: path)
     }
 
     private func epoch(_ path: String, _ folder: ServerFolder) -> Int? {

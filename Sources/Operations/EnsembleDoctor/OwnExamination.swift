@@ -17,7 +17,7 @@ package struct OwnExamination: Sendable {
         let home = EnsembleHome("/" + parts.dropLast(3).joined(separator: "/"))
         let folder = home.folder(String(parts[parts.count - 3]))
         // In containers and on other hosts, the launcher is on another machine: see RelayedExamination.
-        guard let spec = (try? folder.load()) ?? nil, spec.runtime == .process,
+        guard let spec = try? folder.state.spec, spec.runtime == .process,
             spec.servers.contains(where: { $0.id == id })
         else { return nil }
         return OwnExamination.findings(of: spec, in: folder)
@@ -27,7 +27,8 @@ package struct OwnExamination: Sendable {
     package static func findings(of spec: EnsembleSpec, in folder: EnsembleFolder)
         -> [ConsoleFinding]?
     {
-        let ensemble = ManagedEnsemble(checking: spec, in: folder)
+        guard let state = try? folder.state else { return nil }
+        let ensemble = ManagedEnsemble(checking: spec, in: state)
         guard var facts = try? DoctorVisit(ensemble, isPassive: true).facts() else { return nil }
         facts.readCertificates(of: ensemble)
         return Doctor.examine(facts).map { finding in

@@ -44,14 +44,14 @@ package struct SpecVisit {
         } else {
             facts.isPlanned = true
             if spec.runtime == .process { facts.openFilesMax = OwnProcess.openFilesMax }
-            facts.identity = home.folder(spec.name).identity
+            facts.identity = try home.folder(spec.name).state.identity
             facts.servers = folders.map { observePlanned($0) }
             rehearse(&facts)
             // A taken port that has a finding of its own is no further obstacle.
             let known = Set(facts.servers.flatMap(\.takenPorts).map(\.port))
             facts.obstacles = found.texts.filter { !known.contains($0.port ?? 0) }.map(\.text)
             if found.isStartable {
-                let ensemble = ManagedEnsemble(checking: spec, in: home.folder(spec.name))
+                let ensemble = try ManagedEnsemble(checking: spec, in: home.folder(spec.name).state)
                 facts.obstacles += ensemble.obstacles(knownPorts: known)
             }
         }
@@ -72,14 +72,14 @@ package struct SpecVisit {
         let folder = home.folder(spec.name)
         var found = Obstacles(isStartable: binary != nil)
         do {
-            if let known = try folder.load() {
+            if let known = try folder.state.spec {
                 // Other servers are no obstacle: `apply` changes the members.
-                if folder.servers(of: spec, differFrom: known) == nil {
+                if try folder.state.servers(of: spec, differFrom: known) == nil {
                     do { _ = try ManagedEnsemble(spec, in: folder, binary: binary ?? "") } catch {
                         found.texts.append((nil, String(describing: error)))
                     }
                 }
-                spec = folder.startable(folder.meaning(of: spec), known: known).spec
+                spec = try folder.state.startable(folder.state.meaning(of: spec), known: known).spec
                 for index in spec.servers.indices {
                     let server = spec.servers[index]
                     guard let old = known.servers.first(where: { $0.id == server.id }) else {
@@ -135,7 +135,7 @@ package struct SpecVisit {
         if !facts.isRunning, folder.server.arePortsChosen {
             facts.takenPorts = MachineProbe.taken(folder.server.ports).map { taken in
                 var taken = taken
-                taken.holder = home.folder(spec.name).holder(of: taken.port)
+                taken.holder = EnsembleHome.holder(of: taken.port, beside: home.folder(spec.name))
                 return taken
             }
         }

@@ -67,7 +67,7 @@ package struct TemporaryEnsemble {
         // The other process may have been killed between the start of two servers.
         for _ in 0..<3 {
             let folder = home.folder(name)
-            guard let spec = (try? folder.load()) ?? nil,
+            guard let spec = try? folder.state.spec,
                 let ensemble = try? ManagedEnsemble(spec, in: folder, binary: context.program())
             else { break }
             if (try? ensemble.stop()) != nil { break }

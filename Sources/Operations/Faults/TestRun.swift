@@ -77,7 +77,7 @@ package struct TestRun {
         var ensemble = try ManagedEnsemble(
             spec.closedByDefault(), in: temporary.home.folder(spec.name), binary: context.program())
         ensemble.detour = links
-        _ = try ensemble.folder.exclusivelyBeginning(for: "test") { try ensemble.start() }
+        _ = try ChangeLock.beginning(ensemble.folder, for: "test") { try ensemble.start() }
         marks.add(ensemble.spec.servers.flatMap(\.ports.all))
         let (isReady, status) = ensemble.wait(seconds: timeout) {
             $0.isReady
@@ -122,7 +122,7 @@ package struct TestRun {
         let code = group.runBlocking(command, adding: variables) {
             // The command may add servers.
             if MonotonicClock.seconds() >= nextLook {
-                marks.add((try? ensemble.folder.load())?.servers.flatMap(\.ports.all) ?? [])
+                marks.add((try? ensemble.folder.state.spec)?.servers.flatMap(\.ports.all) ?? [])
                 nextLook = MonotonicClock.seconds() + 0.1
             }
             guard chaos != nil else { return }

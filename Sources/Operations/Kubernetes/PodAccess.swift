@@ -52,12 +52,9 @@ final class PodAccess {
         }
         let (cluster, now) = (context.watch.state, context.thread.now)
         guard cluster.isCurrent, let set = cluster.set, set.replicas > 0 else { return }
-        let serials = (set.wishes["revoked"] ?? "").split(separator: " ").compactMap {
-            ClientCertificate.serial(String($0))
-        }
         let wish = Wish(
-            applications: set.wishes["applications"], revoked: Set(serials),
-            isRolling: set.isRolling)
+            applications: set.wishes["applications"], revoked: set.revoked, isRolling: set.isRolling
+        )
         if wish.applications != nil, !context.pod.hasApplications {
             LauncherFile.writeNote("", to: Pod.markOfApplications, POSIXFileSystem())
         }

@@ -54,7 +54,8 @@ struct PodRestore {
     private func write(from folder: String) throws -> String {
         try context.volume.removeRecovered()
         return try EnsembleRestore.begin(
-            context.volume.recovered(as: identity), from: folder, to: moment)
+            context.volume.recovered(as: identity), from: folder, to: moment,
+            revoked: context.watch.state.set?.revoked ?? [])
     }
 
     private func fetchAndWrite() throws -> String {

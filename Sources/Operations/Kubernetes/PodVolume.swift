@@ -71,9 +71,7 @@ struct PodVolume {
 
     private func token() throws(StorageError) -> String {
         let path = directories.data + "/aviary-volume"
-        if let bytes = try AtomicFile.read(path, in: fileSystem) {
-            return String(decoding: bytes, as: UTF8.self)
-        }
+        if let token = try LauncherFile.text(path, in: fileSystem) { return token }
         let token = randomWord()
         try fileSystem.makeDirectory(directories.data)
         try AtomicFile.write(Array(token.utf8), to: path, in: fileSystem)

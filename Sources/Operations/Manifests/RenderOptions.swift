@@ -32,13 +32,6 @@ package enum RenderText {
         quoted(text.split(separator: "$", omittingEmptySubsequences: false).joined(separator: "$$"))
     }
 
-    /// Returns the text with every line indented by `count` spaces.
-    static func indented(_ text: String, by count: Int) -> String {
-        let margin = String(repeating: " ", count: count)
-        return text.split(separator: "\n", omittingEmptySubsequences: false)
-            .map { $0.isEmpty ? "" : margin + $0 }.joined(separator: "\n")
-    }
-
     /// Returns "1 server", "3 servers" and so on.
     static func servers(_ count: Int) -> String { count == 1 ? "1 server" : "\(count) servers" }
 }

@@ -26,12 +26,13 @@ final class MemberWatch {
     }
 
     func pass() async {
-        guard let spec = try? folder.load(),
-            spec.repair != nil || spec.servers.contains(where: { $0.priority != nil })
-        else { return }
-        let ensemble = ManagedEnsemble(checking: spec, in: folder)
         do {
-            let seen = try situation(of: ensemble)
+            let ensemble = try ManagedEnsemble(folder)
+            let spec = ensemble.spec
+            guard spec.repair != nil || spec.servers.contains(where: { $0.priority != nil }) else {
+                return
+            }
+            let seen = situation(of: ensemble)
             if let rules = spec.repair { try await repair(ensemble, rules, seen) }
             try await preferLeader(of: ensemble, seen)
         } catch is ChangeInterrupted {
@@ -43,7 +44,7 @@ final class MemberWatch {
         }
     }
 
-    private func situation(of ensemble: ManagedEnsemble) throws -> RepairPlanner.Situation {
+    private func situation(of ensemble: ManagedEnsemble) -> RepairPlanner.Situation {
         let report = ensemble.leaderReport(last: leader)
         leader = report?.leader
         var seen = RepairPlanner.Situation(
@@ -51,14 +52,12 @@ final class MemberWatch {
             members: ensemble.spec.servers.map(\.id), report: report)
         let missing = seen.members.filter { report?.present.contains($0) == false }
         seen.excused = Set(
-            missing.filter { folder.hold(of: $0) != nil } + ensemble.serving(among: missing))
-        (seen.isLocked, seen.openGoal, seen.ledger) = (
-            ensemble.isChangingHere, try openGoal(), folder.repairLedger
-        )
+            missing.filter { ensemble.state.holds[$0] != nil } + ensemble.serving(among: missing))
+        seen.isLocked = ensemble.isChangingHere
+        seen.openGoal = ensemble.state.openGoal
+        seen.ledger = ensemble.state.repairs
         return seen
     }
-
-    private func openGoal() throws -> String? { try folder.loadWanted().map(EnsembleRecord.text) }
 
     // MARK: Repair
 
@@ -92,10 +91,12 @@ final class MemberWatch {
             }
             away = ids
         case .replace, .resume, .giveUp:
-            let lock = try HeldChangeLock(folder, for: ChangeLock.repair)
+            let lock = try ChangeLock(folder, for: ChangeLock.repair)
+            defer { lock.release() }
             // A person may have been faster.
-            guard try folder.load() == ensemble.spec, try openGoal() == seen.openGoal,
-                folder.repairLedger == seen.ledger
+            let now = try folder.state
+            guard now.spec == ensemble.spec, now.openGoal == seen.openGoal,
+                now.repairs == seen.ledger
             else { return }
             try await perform(decision, ensemble, rules, seen, lock)
         }
@@ -103,7 +104,7 @@ final class MemberWatch {
 
     private func perform(
         _ decision: RepairPlanner.Decision, _ ensemble: ManagedEnsemble, _ rules: RepairSpec,
-        _ seen: RepairPlanner.Situation, _ lock: HeldChangeLock
+        _ seen: RepairPlanner.Situation, _ lock: ChangeLock
     ) async throws {
         var (desired, ledger) = (try DesiredState(folder), seen.ledger)
         if case .giveUp(let id) = decision {
@@ -116,8 +117,8 @@ final class MemberWatch {
             what =
                 try replace(oneOf: ids, ensemble, present: seen.report?.present ?? [], in: &desired)
                 + ", because the leader has not heard it for \(rules.waitingTime) s"
-            ledger.begin(EnsembleRecord.text(of: desired.spec), now: seen.wallTime)
-            try folder.save(ledger)
+            ledger.begin(EnsembleState.goal(desired.spec), now: seen.wallTime)
+            try folder.store.update { $0.repairs = ledger }
         }
         tell("repair begins: \(what)")
         var settings = ChangeSettings()
@@ -129,7 +130,9 @@ final class MemberWatch {
                 ServerID(Int64($0))
             })
         settings.isInterrupted = { [folder] in
-            Task.isCancelled || folder.repairLedger.failure != nil
+            do { return try Task.isCancelled || folder.state.repairs.failure != nil } catch {
+                return true
+            }
         }
         settings.tell = { [tell] in if case .note(let text) = $0 { tell(text) } }
         do {
@@ -140,14 +143,14 @@ final class MemberWatch {
             return try stop(ledger, LauncherError(describing: error).description)
         }
         (ledger.goal, away) = (nil, [])
-        try folder.save(ledger)
+        try folder.store.update { $0.repairs = ledger }
         tell("repair done: \(what). Clients connect to \(desired.spec.connectString)")
     }
 
     private func stop(_ ledger: RepairLedger, _ reason: String) throws {
         var ledger = ledger
         ledger.failure = reason
-        try folder.save(ledger)
+        try folder.store.update { $0.repairs = ledger }
         tell("repairs stop: \(reason)")
     }
 
@@ -158,7 +161,7 @@ final class MemberWatch {
     ) throws -> String {
         for server in ensemble.servers where ids.contains(server.server.id) {
             let id = server.server.id
-            guard folder.hold(of: id) == nil, !server.isStoppedOnPurpose else { continue }
+            guard try folder.state.holds[id] == nil, !server.isStoppedOnPurpose else { continue }
             // If the server runs, its host may be cut off from the leader, and a new one there would be too.
             if ServerProcess(server).pid == nil, server.host.problem == nil {
                 for note in try desired.replace([id]) { tell(Message(note)) }
@@ -171,7 +174,7 @@ final class MemberWatch {
                 var tried = desired
                 try tried.replace(id, on: spare)
                 let proof = AddressProof(
-                    folder, from: ensemble.spec, to: tried.spec, serving: present
+                    ensemble.state, from: ensemble.spec, to: tried.spec, serving: present
                 ) { _ in }
                 if let obstacle = proof.obstacle {
                     tell("the spare host \(spare.host) is not used: \(obstacle.reason)")

@@ -4,6 +4,7 @@ package import Ensembles
 package import Messages
 import Reconciler
 import Runtimes
+import ServerHosts
 import SystemCalls
 
 /// All that a supervisor does for one ensemble; the servers never depend on it.
@@ -21,7 +22,8 @@ package final class SupervisorRun {
     private let backup: BackupKeeper
     private let isBackground: Bool
     private let tell: @Sendable (Message) -> Void
-    private var lock: SupervisorLock?
+    private var lock: FileLock?
+    private var lastWarning: String?
     private var lease: HostLock?
     private var nextCleanup = 0.0
     private var nextHeartbeat = 0.0
@@ -37,7 +39,7 @@ package final class SupervisorRun {
     ) {
         let tell: @Sendable (Message) -> Void = { [folder = ensemble.folder] in
             say($0)
-            folder.noteEvent($0)
+            SupervisorState.note($0, in: folder)
         }
         (servers, self.isBackground, self.tell) = (SupervisedEnsemble(ensemble), isBackground, tell)
         backup = BackupKeeper(ensemble.folder, binary: ensemble.binary)
@@ -51,17 +53,26 @@ package final class SupervisorRun {
     }
 
     package func pass() async -> PassResult {
-        guard !ensemble.folder.isGone, lock?.isValid ?? true else { return .removed }
-        lock =
-            lock
-            ?? SupervisorLock(ensemble.folder, isBackground: isBackground, program: ensemble.binary)
+        guard !ensemble.folder.store.isGone, lock?.isValid ?? true else { return .removed }
+        do {
+            lock =
+                try lock
+                ?? SupervisorProcess.lock(
+                    ensemble.folder, isBackground: isBackground, program: ensemble.binary)
+            try servers.refresh()
+        } catch {
+            // A standby may be able to read its state. If there is none, the backup must go on.
+            await endMembers()
+            lease.take()?.release()
+            return .waiting(LauncherError(describing: error).message)
+        }
         guard lock != nil else {
             return servers.instances()?.values.allSatisfy { $0 == .stopped } == true
                 ? .allStopped : .standby
         }
         if let reason = obstacle() {
             await endMembers()
-            lease = nil
+            lease.take()?.release()
             backup.stop()
             return .waiting(reason)
         }
@@ -76,17 +87,16 @@ package final class SupervisorRun {
         case .removed: return .removed
         }
         if MonotonicClock.seconds() >= nextHeartbeat {
-            ensemble.folder.writeHeartbeat(
-                areRepairsStopped: ensemble.folder.repairLedger.failure != nil)
+            ensemble.writeHeartbeat()
             nextHeartbeat = MonotonicClock.seconds() + 10
         }
         // A change renews certificates itself, and 'down' ends the backup.
         guard !servers.isChanging else { return .active }
         servers.renewCertificates(tell: tell)
-        backup.tend(tell: tell)
+        backup.tend(ensemble, tell: tell)
         if MonotonicClock.seconds() >= nextCleanup {
             nextCleanup = MonotonicClock.seconds() + 5
-            do { try ensemble.folder.removeLeftovers(tell: tell) } catch {
+            do { try ensemble.removeLeftovers(tell: tell) } catch {
                 tell(
                     "a former server was not stopped: " ++ LauncherError(describing: error).message)
                 nextCleanup += 25
@@ -101,27 +111,30 @@ package final class SupervisorRun {
     /// Follows the record, and keeps the lease on the hosts; returns why this supervisor may not act.
     private func obstacle() -> Message? {
         let folder = ensemble.folder
-        guard ensemble.spec.runtime == .ssh else { return nil }
+        let hasHosts = ensemble.spec.runtime == .ssh
         do {
-            try folder.synchronize()
-            if lease?.renew() == false { lease = nil }
-            if lease == nil { try folder.requireEnoughHosts() }
-            lease =
-                try lease
-                ?? HostLock(EnsembleFolder.supervisorLockName, of: folder, for: "supervise")
+            try SharedRecord(folder).synchronize()
+            try servers.refresh()
+            let warning = folder.store.takeWarning()
+            if let warning, warning != lastWarning { tell(Message("warning: " + warning)) }
+            lastWarning = warning
+            guard hasHosts else { return nil }
+            if try lease?.renew() == false { lease.take()?.release() }
+            if lease == nil { try SharedRecord(folder).requireEnoughHosts() }
+            lease = try lease ?? HostLock(HostLock.supervisor, of: folder, for: "supervise")
+            guard try SharedRecord(folder).isGoneFromHosts() else { return nil }
+            return Message("no host has files of \(folder.name), so no server is started")
         } catch let holder as HostLock.Holder {
             return Message("the supervisor of \(holder.name) is active. This one stands by")
         } catch {
             // The backup must go on, and each action checks the record itself.
-            if lease == nil { return LauncherError(describing: error).message }
+            return hasHosts && lease == nil ? LauncherError(describing: error).message : nil
         }
-        guard folder.isGoneFromHosts else { return nil }
-        return Message("no host has files of \(folder.name), so no server is started")
     }
 
     /// Gives the backup the installed program, if this is the active supervisor.
     package func upgradeBackup() {
-        if lock != nil { backup.restartIfOutdated(tell: tell) }
+        if lock != nil { backup.restartIfOutdated(ensemble, tell: tell) }
     }
 
     /// Starts the work that needs only the leader, on a thread that no hanging host holds up.
@@ -139,7 +152,8 @@ package final class SupervisorRun {
     /// Ends the supervision; a repair stops after its present step, and the next supervisor continues it.
     package func end() async {
         await endMembers()
-        (lease, lock) = (nil, nil)
+        lease.take()?.release()
+        lock.take()?.release()
     }
 
     private func endMembers() async {

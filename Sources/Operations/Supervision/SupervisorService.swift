@@ -63,8 +63,11 @@ package struct SupervisorService {
         }
         try AtomicFile.write(Array(text.utf8), to: file, in: POSIXFileSystem())
         try systemctl(["daemon-reload"], ["enable", name], ["restart", name])
-        folder.stopSupervisor()
-        guard folder.awaitSupervisor(where: { !$0 }) != nil else {
+        SupervisorProcess.stop(folder)
+        let shown = Command.run(["systemctl", "show", "--property", "MainPID", name]).output
+        let pid = Int32(shown.filter(\.isNumber)) ?? 0
+        guard SupervisorProcess.awaited(folder, process: pid, where: { !$0.isBackground }) != nil
+        else {
             throw LauncherError(
                 "\(name) has not started, and no supervisor runs. To see why: journalctl --unit \(name)"
             )

@@ -17,12 +17,16 @@ package struct SupervisorState: Sendable {
     /// Why the supervisor can start no server, and the command that mends it.
     package let lostProgram: (text: String, remedy: Message)?
 
-    package init(_ folder: EnsembleFolder) {
-        (pid, elsewhere) = (folder.supervisor?.pid, folder.supervisorElsewhere)
-        last = LauncherFile.firstLine(folder.eventPath).flatMap { JSONValue(parsing: $0) }
-        repairFailure = folder.repairLedger.failure
-        let option = folder.supervisor?.isBackground == true ? "--detach" : "--install"
-        lostProgram = folder.lostProgramOfSupervisor.map {
+    package init(_ ensemble: ManagedEnsemble) {
+        let process = SupervisorProcess(ensemble.folder)
+        pid = process?.pid
+        elsewhere = ensemble.supervisorElsewhere
+        last = LauncherFile.firstLine(Self.eventPath(ensemble.folder)).flatMap {
+            JSONValue(parsing: $0)
+        }
+        repairFailure = ensemble.state.repairs.failure
+        let option = process?.isBackground == true ? "--detach" : "--install"
+        lostProgram = process?.lostProgram.map {
             ("its program \($0) is gone, so it cannot start a server", "\(run: .supervise, option)")
         }
     }
@@ -53,67 +57,19 @@ package struct SupervisorState: Sendable {
         return [other ?? state, lost, event, failure].compactMap { $0 }
     }
 
+    private static func eventPath(_ folder: EnsembleFolder) -> String {
+        folder.path + "/supervisor.json"
+    }
+
+    /// Keeps an event for `status`; the log has it too.
+    static func note(_ message: Message, in folder: EnsembleFolder) {
+        let event = JSONValue.fields(["time": .string(time), "text": .string(message.plainText)])
+        try? LauncherFile.write(event.text + "\n", to: eventPath(folder))
+    }
+
     /// The present time, as ISO 8601.
     package static var time: String {
         let parts = CalendarDate.parts(milliseconds: WallClock.milliseconds())
         return "\(parts.date)T\(parts.clock)Z"
-    }
-}
-
-extension EnsembleFolder {
-    fileprivate var eventPath: String { path + "/supervisor.json" }
-    private var ledgerPath: String { path + "/repairs.json" }
-
-    func noteEvent(_ message: Message) {
-        let event = JSONValue.fields([
-            "time": .string(SupervisorState.time), "text": .string(message.plainText),
-        ])
-        try? LauncherFile.write(event.text + "\n", to: eventPath)
-    }
-
-    var repairLedger: RepairLedger {
-        var ledger = RepairLedger()
-        guard FileStatus(ledgerPath) != nil else { return ledger }
-        let json = LauncherFile.firstLine(ledgerPath).flatMap { JSONValue(parsing: $0) }
-        ledger.attempts = (json?["attempts"]?.elements ?? []).compactMap {
-            $0.integer.map(Double.init)
-        }
-        // Another machine, with another login, can have begun the repair.
-        let wanted = (try? loadWanted()).map { EnsembleRecord.text(of: $0) } ?? ""
-        ledger.goal = json?["goal"]?.string.map {
-            EnsembleRecord.text($0, login: []) == EnsembleRecord.text(wanted, login: [])
-                ? wanted : $0
-        }
-        ledger.failure = json == nil ? "\(ledgerPath) cannot be read" : json?["failure"]?.string
-        return ledger
-    }
-
-    func save(_ ledger: RepairLedger) throws {
-        let json = JSONValue.fields([
-            "attempts": .list(ledger.attempts.map { .integer(Int($0)) }),
-            "goal": JSONValue(ledger.goal),
-            "failure": JSONValue(ledger.failure),
-        ])
-        try LauncherFile.write(json.text + "\n", to: ledgerPath)
-        share()
-    }
-
-    /// Lets the supervisor give up its open repair after the present step, and begin no other one.
-    package func interruptRepair() throws {
-        var ledger = repairLedger
-        guard ledger.failure == nil, let wanted = try? loadWanted(),
-            ledger.goal == EnsembleRecord.text(of: wanted)
-        else { return }
-        ledger.failure = "a command has interrupted the last one"
-        try save(ledger)
-    }
-
-    /// Forgets a failed repair and the used budget; an open attempt goes on.
-    package func allowRepairs() throws {
-        try exclusively(for: "supervise") {
-            var ledger = RepairLedger()
-            ledger.goal = repairLedger.goal
-            try save(ledger)
-        }
     }
 }

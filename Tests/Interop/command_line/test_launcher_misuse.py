@@ -102,7 +102,7 @@ def test_messages_say_why_a_folder_cannot_be_used(aviary, tmp_path):
     (tmp_path / "home/broken").mkdir(parents=True)
     (tmp_path / "home/broken/launcher").write_text("nonsense\n")
     status, _, err = aviary("status")
-    assert status == 65 and "damaged" in err and "rm -r" in err
+    assert status == 65 and "damaged" in err and "rm -r" not in err
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs to become somebody else")

@@ -19,12 +19,15 @@ STEP = re.compile(r"^\[\d+\.\d s\] (.*?)(?:  \((\d+) up to date, (?:(\d+) may fa
 class Launcher:
     """The program `aviary` with its own home folder. The fixture stops its servers after the test."""
 
+    # Words before the program.
+    wrapper = ()
+
     def __init__(self, folder):
         self.environment = dict(os.environ, AVIARY_HOME=str(folder / "home"))
         self.folder = folder
 
     def __call__(self, *words, seconds=100):
-        ran = subprocess.run([places.aviary_binary(), *map(str, words)], env=self.environment, text=True, capture_output=True,
+        ran = subprocess.run([*self.wrapper, places.aviary_binary(), *map(str, words)], env=self.environment, text=True, capture_output=True,
                              stdin=subprocess.DEVNULL, timeout=seconds)
         return ran.returncode, ran.stdout, ran.stderr
 
@@ -39,7 +42,7 @@ class Launcher:
         return out
 
     def begin(self, *words):
-        return subprocess.Popen([places.aviary_binary(), *map(str, words)], env=self.environment, text=True,
+        return subprocess.Popen([*self.wrapper, places.aviary_binary(), *map(str, words)], env=self.environment, text=True,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def switch_off(self, servers=True):
@@ -54,6 +57,14 @@ class Launcher:
                     os.kill(pid, signal.SIGKILL)
             return not found
         eventually(kill, 20, "the end of its processes")
+
+    def own_disk(self, path):
+        """Lets this machine see a folder of its own at `path`, and returns that folder."""
+        disk = self.folder / "disk"
+        for each in (disk, path):
+            each.mkdir(parents=True, exist_ok=True)
+        self.wrapper = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$1" && shift && exec "$@"', disk, path)
+        return disk
 
     def copy_to(self, other):
         shutil.copytree(self.folder / "home", other.folder / "home", ignore=shutil.ignore_patterns("*.tmp"))

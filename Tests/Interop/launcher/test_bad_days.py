@@ -85,15 +85,6 @@ def test_dead_servers_block_no_change_and_leave_first(aviary):  # noqa: F811
     assert "maxClientCnxns=200" in (aviary.folder / "home/orders/1/zoo.cfg").read_text()
 
 
-def test_an_unreadable_list_of_former_servers_is_reported(aviary):  # noqa: F811
-    aviary.do("up", spec(aviary, entries(1)), "--detach")
-    (aviary.folder / "home/orders/former").mkdir()
-    (aviary.folder / "home/orders/leftovers").write_text("2\n")
-    assert "the former servers cannot be checked" in aviary("doctor", "--json")[1]
-    code, out, err = aviary("down", "--purge")
-    assert code == 0 and "its data is gone" not in out and "Former servers may still have data" in err, out + err
-
-
 def test_a_stopped_server_keeps_its_program_if_the_new_one_fails(aviary):  # noqa: F811
     aviary.do("up", spec(aviary, entries(3)), "--detach")
     os.kill(aviary.servers()[1]["pid"], signal.SIGKILL)

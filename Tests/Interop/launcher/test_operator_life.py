@@ -5,7 +5,7 @@ import pytest
 
 from harness.hosts import Hosts
 from harness.life.members import BAD_HOST, Walk
-from harness.life.steps import complete_backup, cure, live, restore
+from harness.life.steps import complete_backup, cure, live, restore, use_standby
 from harness.life.world import World
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(1200), pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a full disk")]
@@ -77,3 +77,14 @@ def test_one_file_with_hosts(seed, tmp_path):
 @pytest.mark.machine
 def test_one_file_with_containers(seed, module_engine, tmp_path):
     Walk(seed, "docker", tmp_path, image=module_engine.image).live(10)
+
+
+def test_a_standby_takes_the_backup_over(machines, launcher, tmp_path):
+    world = World(0, "ssh", tmp_path, machines, None)
+    world.spec |= {"tls": "auto", "backup": {"folder": str(world.backup)}}
+    try:
+        world.begin()
+        use_standby(world)
+        world.check()
+    finally:
+        world.end()

@@ -4,6 +4,8 @@ import os
 import re
 import shutil
 import signal
+import subprocess
+import time
 import urllib.request
 
 import pytest
@@ -54,7 +56,7 @@ def codes(aviary):
 
 def forget_record(machines, aviary):
     """Leaves the files that the last release writes."""
-    for name in ("recovery-key", "record.json"):
+    for name in ("recovery-key", "record.json", "state.json"):
         (folder(aviary) / name).unlink()
     for number in (1, 2, 3):
         shutil.rmtree(machines.state(number) / "orders/record")
@@ -98,6 +100,7 @@ def test_a_new_machine_attaches_from_one_host(start, machines, two, tmp_path):
     ssh.chmod(0o755)
     second.environment["PATH"] = f"{tmp_path}:{os.environ['PATH']}"
     second.do("attach", f"root@{machines.address(2)}", "--key", key)
+    assert "certificate-due" not in codes(second)
     second.do("replace", 3)
     assert machines.processes_of(1) == pids
     require_closed(second.addresses(), options)
@@ -326,3 +329,31 @@ def test_undoing_a_restore_names_a_host_that_does_not_answer(start, machines, tw
         assert "server 3 is left out" in refusal(first, "restore", former, "--plan", code=0)
     finally:
         machines.start(3)
+
+
+def test_after_the_loss_of_all_hosts_no_frozen_backup_is_restored(start, machines, two, tmp_path):
+    (first, second), backup = two, tmp_path / "backup"
+    disks = [each.own_disk(backup) for each in two]
+    spec, key = start(f"backup: {backup}\n")
+    eventually((disks[0] / "site.json").exists, 60, "the first backup")
+    second.do("attach", spec, "--key", key)
+    second.do("supervise", "--detach")
+    first.switch_off()
+    first.copy_to(asleep := Launcher(tmp_path / "asleep"))
+    second.do("cli", "create", "/later", "1")
+    written = time.time()
+    eventually(lambda: time.time() - first.status()["backup"]["behindMs"] / 1000 > written + 2, 90, "the second backup", every=0.5)
+    assert f"The backup in {backup} on {os.uname().nodename} is" in first.do("status") and "backup-stopped" not in codes(first)
+    second.switch_off()
+    eventually(lambda: "backup-stopped" in codes(first), 60, "the finding about the other machine", every=1)
+    first.do("down")
+    for number in (1, 2, 3):
+        shutil.rmtree(machines.state(number) / "orders")
+    assert "another machine has run a supervisor" in refusal(asleep, "restore", disks[0], "--plan", code=0)
+    first.do("down")
+    assert f"add this folder to your command: {backup}" in refusal(first, "restore")
+    assert "has nothing from after" in refusal(first, "restore", backup, code=0)
+    subprocess.run(f"rm -r {disks[0]}/*; cp -a {disks[1]}/. {disks[0]}", shell=True, check=True)
+    first.do("restore")
+    first.do("up", "--detach")
+    assert first.do("cli", "get", "/later") == "1\n"

@@ -57,6 +57,7 @@ def test_a_new_ensemble_runs_as_its_own_user(host):
     assert host.users() == ["aviaryzk"] * 3
     packaged = (places.ROOT / "docker/package/debian/zookeeper.service").read_text()
     assert re.search(r"^ProtectSystem=.*?\n\n", packaged, re.DOTALL | re.MULTILINE)[0].strip() in host("systemctl cat aviary-orders-1")
+    assert "/disk/1" in host("systemctl show aviary-orders-1 --property RequiresMountsFor")
     host("chown root /var/lib/aviary/orders/1/data")
     assert "cannot write to /var/lib/aviary/orders/1/data" in host.ann("! aviary doctor")
     host("chown aviaryzk /var/lib/aviary/orders/1/data")

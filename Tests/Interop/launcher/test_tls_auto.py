@@ -169,6 +169,7 @@ def test_the_doctor_renews_expired_certificates_and_a_lost_ca_has_a_way_out(avia
     aviary.do("doctor", "--fix")
     require_closed(addresses, options)
     shutil.rmtree(tmp_path / "home" / "local" / "tls")
+    (tmp_path / "home/local/state.json").unlink()
     code, _, err = aviary("apply", spec(aviary, "auto"))
     assert code == 65 and "aviary tls replace-ca" in err and "ca-missing" in aviary("doctor", "--json")[1], err
     aviary.do("tls", "replace-ca")

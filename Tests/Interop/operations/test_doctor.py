@@ -254,6 +254,7 @@ def test_differences_between_spec_and_ensemble_are_found(patient):
     patient.only("even-participants")
     _, out, _ = patient.aviary("doctor")
     assert "aviary scale 3" in out
+    (patient.folder / "state.json").unlink()
     with changed(patient.folder / "launcher", text):
         eventually(lambda: {"not-a-member", "removed"} & patient.codes(), 20, "the finding about a removed server")
 

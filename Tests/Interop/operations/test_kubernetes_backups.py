@@ -57,8 +57,9 @@ def test_backup_outlives_its_namespace(cluster: Namespace, tmp_path: pathlib.Pat
         write("/late")
         known = set(tmp_path.rglob("*.tar"))
         eventually(lambda: set(tmp_path.rglob("*.tar")) - known, 120, "an object", 1)
-        clone = install({"to": moment}, {"replicaCount": 1})
+        clone = install({"to": moment}, {"replicaCount": 1, "tls": {"revoked": ["abc1"]}})
         clone.wait_members(1)
+        assert "restore" in clone.aviary(0, "history", "/zookeeper/access"), "the restore must revoke before the server starts"
         answer = clone.ask(0, "/early", "/late")
         assert (answer["/early"], answer["/late"]) == ("kept", None) and cluster.namespace not in answer["config"]
         original, other = (each.get("configmap", f"{each.name}-ensemble")["data"]["identity"] for each in (cluster, clone))

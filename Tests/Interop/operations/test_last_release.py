@@ -144,3 +144,29 @@ def test_a_new_machine_adopts_hosts_that_have_no_record(machines, launcher, avia
         assert set(second.servers()) == {2, 3, 4} and kazoo(second.addresses()).get("/kept")[0] == b"1"
     finally:
         second.switch_off()
+
+
+def test_two_releases_share_one_record(machines, launcher, aviary, tmp_path):
+    if "attach" not in aviary.do("--help"):
+        pytest.skip("this release has no record; AVIARY_RELEASED_BIN can name a later one")
+    spec, new = write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), Launcher(tmp_path / "new")
+    spec.write_text(spec.read_text() + f"tls: auto\nbackup: {tmp_path}/backup\n")
+    record = machines.state(1) / "orders/record/record.json"
+    aviary.do("up", spec, "--detach")
+    aviary.switch_off()
+    try:
+        new.do("attach", spec, "--key", tmp_path / "home/orders/recovery-key")
+        new.do("supervise", "--detach")
+        site = eventually((new.folder / "home/orders/begun").read_text, 90, "the new place of the backup")
+        aviary.do("supervise", "--detach")
+        for number, (one, other) in enumerate([(new, aviary), (aviary, new)], 1):
+            stolen = closed.application(one.do, tmp_path / f"shop{number}")
+            other.do("tls", "revoke", f"shop{number}")
+            one.do("replace", number)
+            assert number + 3 in other.servers() and not closed.reads(other.servers()[3]["client"], stolen, "/")
+        settled = record.read_text()
+        for each in (aviary, new, aviary, new):
+            assert [row["state"] for row in json.loads(each.do("tls", "--json"))["certificates"]] == ["revoked"] * 2
+            assert (each.folder / "home/orders/begun").read_text() == site and record.read_text() == settled
+    finally:
+        new.switch_off()

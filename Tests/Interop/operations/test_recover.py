@@ -229,8 +229,9 @@ def test_the_first_bill_counts_after_an_interruption(aviary, kazoo, count):
     assert json.loads(out)["last"] in report[0] and report[1] in err, out + err
     note = (aviary.home / "identity.next").read_text()
     assert aviary.do(*words).splitlines()[:2] == report
-    # So the program leaves the files if it is killed when only the new identity and the start are left.
+    # So release 0.2 leaves the files if it is killed when only the new identity and the start are left.
     aviary.do("down")
+    (aviary.home / "state.json").unlink()
     (aviary.home / "identity.next").write_text(note)
     shutil.copy(aviary.home / "identity.former", aviary.home / "identity")
     assert "aviary recover --ensemble orders --lost" in aviary("up", "--detach", "--ensemble", "orders")[2]

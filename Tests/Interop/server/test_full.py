@@ -289,3 +289,19 @@ def test_without_purging_nothing_goes_and_the_advice_works(make_server):
         server.tell(signal.SIGUSR1)
         eventually(lambda: not (server.data / "version-2/log.1").exists(), 60, "the purge")
         assert overwrite(server.session(), 300, 1_000_000) == {0: 300}
+
+
+@pytest.mark.machine
+def test_a_restart_frees_the_records_of_deleted_znodes(groups, make_ensemble):
+    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0}), groups) as ensemble:
+        session = ensemble.leader().session(io_timeout=60)
+        count = fill(session, size=0)
+        repeat(session, zkwire.DELETE, [zkwire.Out().string(f"/queue/{number:010}").int(-1).bytes() for number in range(count)], 200)
+        before = Filler(session, "/").fill(locks=False)
+        eventually(lambda: "aviary roll" in ensemble.leader().log, 90, "the advice")
+        for server in ensemble:
+            server.kill()
+            server.start()
+            ensemble.wait_ready()
+        after = fill(ensemble.leader().session(io_timeout=60), size=10_000) * 10_000
+        assert before + after > 55 << 20 > before, (before, after)

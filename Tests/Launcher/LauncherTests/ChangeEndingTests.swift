@@ -195,23 +195,23 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
     let home = NSTemporaryDirectory() + "aviary-desired-\(UInt64.random(in: 0 ... .max))"
     defer { try? FileManager.default.removeItem(atPath: home) }
     let folder = EnsembleHome(home).folder("made")
-    try folder.save(EnsembleSpec.local(name: "made", count: 3))
-    try folder.makeOperatorCredential()
+    try folder.store.update { $0.spec = EnsembleSpec.local(name: "made", count: 3) }
+    try folder.store.update { $0.credential = .random() }
     var desired = try DesiredState(folder)
     for mark in ["a", "b"] {
-        let before = try folder.loadWanted()
+        let before = try folder.state.wanted
         try desired.roll([1], binary: nil, mark: mark)
         let store = try FolderStore(folder, to: desired.spec, holding: nil) { _ in }
         try store.begin()
-        #expect(try folder.loadWanted() == before)
+        #expect(try folder.state.wanted == before)
         #expect(store.leftover.plainText.contains("an earlier change") == (before != nil))
         try store.saveDesired()
-        #expect(try folder.loadWanted()?.servers[0].rollMark == mark)
+        #expect(try folder.state.wanted?.servers[0].rollMark == mark)
         #expect(store.leftover.plainText.contains("this change stay on record"))
         try store.dropDesired()
-        #expect(try folder.loadWanted() == before)
+        #expect(try folder.state.wanted == before)
         store.end()
-        try folder.saveWanted(desired.spec)
+        try folder.store.update { $0.wanted = desired.spec }
     }
 }
 
@@ -219,15 +219,15 @@ private func entry(_ key: String, _ value: String) -> ConfigEntry {
     let home = NSTemporaryDirectory() + "aviary-done-\(UInt64.random(in: 0 ... .max))"
     defer { try? FileManager.default.removeItem(atPath: home) }
     let folder = EnsembleHome(home).folder("made")
-    try folder.save(EnsembleSpec.local(name: "made", count: 3))
+    try folder.store.update { $0.spec = EnsembleSpec.local(name: "made", count: 3) }
     var desired = try DesiredState(folder)
     try desired.remove([3])
-    try folder.saveWanted(desired.spec)
+    try folder.store.update { $0.wanted = desired.spec }
     // Another desired spec belongs to a newer change, so nothing happens.
-    try folder.finishChange(EnsembleSpec.local(name: "made", count: 1))
-    #expect(try folder.loadWanted() == desired.spec)
-    try folder.finishChange(desired.spec)
-    #expect(try folder.loadWanted() == nil && folder.load() == desired.spec)
+    try ManagedEnsemble(folder).finishChange(EnsembleSpec.local(name: "made", count: 1))
+    #expect(try folder.state.wanted == desired.spec)
+    try ManagedEnsemble(folder).finishChange(desired.spec)
+    #expect(try folder.state.wanted == nil && folder.state.spec == desired.spec)
 }
 
 @Test func `the lag of a server comes from its zxid and that of the leader`() throws {

@@ -143,10 +143,10 @@ private func withFolder(_ body: (String) throws -> Void) throws {
         let folder = EnsembleHome(home + "/home").folder("one")
         var spec = EnsembleSpec.local(name: "one", count: 2)
         for place in 0..<2 { spec.servers[place].dataDir = "\(home)/disk\(place + 1)" }
-        try folder.save(spec)
-        try folder.makeIdentity()
+        try folder.store.update { $0.spec = spec }
+        try folder.store.update { $0.identity = $0.randomIdentity() }
         let fileSystem = POSIXFileSystem()
-        for (place, owner) in [folder.identity, "two.0123"].enumerated() {
+        for (place, owner) in [try folder.state.identity, "two.0123"].enumerated() {
             let directory = "\(home)/disk\(place + 1)"
             try fileSystem.makeDirectory(directory + "/version-2")
             try LauncherFile.write("x", to: directory + "/version-2/log.1")
@@ -159,7 +159,7 @@ private func withFolder(_ body: (String) throws -> Void) throws {
         #expect(left.count == 1 && left[0].contains("disk2 of server 2 stays"))
         #expect(try fileSystem.list(home + "/disk1") == ["mine"])
         #expect(try fileSystem.exists(home + "/disk2/version-2/log.1"))
-        #expect(folder.isGone)
+        #expect(folder.store.isGone)
     }
 }
 

@@ -1,11 +1,11 @@
 // The ensemble that a command means if it names none.
 
 import AviaryRecords
-import Ensembles
 import Foundation
 import Messages
 import Testing
 
+@testable import Ensembles
 @testable import Specs
 
 /// Runs a test in a home of its own, which is deleted afterwards.
@@ -14,7 +14,7 @@ private func withHome(_ names: [String], _ body: (EnsembleHome) throws -> Void) 
     defer { try? FileManager.default.removeItem(atPath: path) }
     let home = EnsembleHome(path)
     for name in names {
-        try home.folder(name).save(EnsembleSpec.local(name: name, count: 3))
+        try home.folder(name).store.update { $0.spec = EnsembleSpec.local(name: name, count: 3) }
     }
     try body(home)
 }
@@ -29,7 +29,7 @@ private func withHome(_ names: [String], _ body: (EnsembleHome) throws -> Void) 
         #expect(home.current == "two")
         #expect(try home.find(nil).name == "two")
         #expect(try home.find("one").name == "one")
-        try home.folder("two").purge()
+        try home.folder("two").store.purge()
         #expect(home.current == nil)
         #expect(try home.find(nil).name == "one")
     }
@@ -61,7 +61,7 @@ private func withHome(_ names: [String], _ body: (EnsembleHome) throws -> Void) 
         spec.servers[1].group = 2
         spec.servers[1].weight = 3
         for place in spec.servers.indices { spec.servers[place].arePortsChosen = true }
-        try home.folder("kept").save(spec)
-        #expect(try home.folder("kept").load() == spec)
+        try home.folder("kept").store.update { $0.spec = spec }
+        #expect(try home.folder("kept").state.spec == spec)
     }
 }

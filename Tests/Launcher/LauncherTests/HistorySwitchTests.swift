@@ -2,6 +2,7 @@
 
 import AviaryRecords
 import ServerHosts
+import Specs
 import Storage
 import Testing
 
@@ -58,6 +59,10 @@ private final class FailingFiles: FileSystem, TreeRemover, @unchecked Sendable {
     func freeSpace(at path: String) throws(StorageError) -> Int64 { .max }
 }
 
+extension RestoreSteps {
+    fileprivate var isOpen: Bool { get throws { try store.read().hasOpenRestore } }
+}
+
 /// Three stopped servers with a history.
 ///
 /// The last one has a directory of its own for logs.
@@ -67,6 +72,7 @@ private struct StoppedServers {
     private let directories = [["1"], ["2"], ["3", "3-log"]]
 
     init() throws {
+        try change(in: files).store.update { $0.spec = .local(name: "own", count: 3) }
         for directory in directories.joined() { try write("old", "\(home)/\(directory)/version-2") }
     }
 
@@ -90,8 +96,8 @@ private struct StoppedServers {
     /// Returns the restore of these servers, or of all.
     func change(in files: any FileSystem, of ids: [Int] = [1, 2, 3]) -> RestoreSteps {
         RestoreSteps(
-            switches: switches(.restore, in: files, of: ids), markPath: home + "/restoring",
-            launcherFiles: files)
+            switches: switches(.restore, in: files, of: ids),
+            store: StateStore(EnsembleFolder("own", home: home), in: files))
     }
 
     func prepare(_ switches: [HistorySwitch]) throws {
@@ -223,7 +229,7 @@ func `a server that the others have brought up to date keeps that data`(isEmptie
     let servers = try restoreWithoutServer3()
     defer { try? FileTree.remove(servers.home, in: servers.files) }
     try AtomicFile.write(
-        Array("before 1 2 3\n".utf8), to: servers.home + "/restoring", in: servers.files)
+        Array("before 1 2 3\n".utf8), to: servers.home + "/own/restoring", in: servers.files)
     let reached = servers.change(in: servers.files, of: [1, 2])
     // Server 2 got an empty disk, and then the data of the others.
     try FileTree.remove(servers.home + "/2", in: servers.files)

@@ -17,45 +17,24 @@ import Testing
     #expect(credential.digest == "super:lK75jTNcA+U9vtVEw5vB51mj/w4=")
 }
 
-@Test func `a credential is created once, and only its owner can read it`() throws {
-    let home = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-    try FileManager.default.createDirectory(
-        at: home.appending(path: "made"), withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: home) }
-    let folder = EnsembleFolder("made", home: home.path)
-    #expect(folder.operatorCredential == nil)
-    try folder.makeOperatorCredential()
-    let made = try #require(folder.operatorCredential)
-    #expect(made.authentication.count == "super:".count + 48)
-    try folder.makeOperatorCredential()
-    #expect(folder.operatorCredential == made)
-    let file = home.appending(path: "made/operator").path
-    let rights = try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions]
-    #expect(rights as? Int == 0o600)
-}
-
 @Test func `members can be changed only with an operator, unless the spec forbids it`() throws {
-    let home = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-    try FileManager.default.createDirectory(
-        at: home.appending(path: "made"), withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: home) }
-    let folder = EnsembleFolder("made", home: home.path)
+    var state = EnsembleState(folder: EnsembleFolder("made", home: "/none"))
     var spec = EnsembleSpec.local(name: "made", count: 1)
     func text() -> String {
-        ServerFolder(spec.servers[0], of: spec, in: "/made", given: folder.given(of: spec))
+        ServerFolder(spec.servers[0], of: spec, in: "/made", given: state.given(of: spec))
             .configurationText
     }
     #expect(!text().contains("reconfigEnabled"))
     #expect(!text().contains("aviary.ensemble"))
-    try folder.makeOperatorCredential()
-    let digest = try #require(folder.operatorCredential?.digest)
+    state.begin(spec, startsAll: true)
+    let digest = try #require(state.credential?.digest)
+    #expect(state.credential?.authentication.count == "super:".count + 48)
     #expect(text().contains("reconfigEnabled=true\nstandaloneEnabled=false\n"))
     #expect(text().contains("superDigest=\(digest)\n"))
-    try folder.makeIdentity()
-    let identity = try #require(folder.identity)
+    let identity = try #require(state.identity)
     #expect(identity.hasPrefix("made.") && identity.count == "made.".count + 16)
-    try folder.makeIdentity()
-    #expect(folder.identity == identity)
+    state.begin(spec, startsAll: true)
+    #expect(state.identity == identity && state.credential?.digest == digest)
     #expect(text().contains("aviary.ensemble=\(identity)\ndb.autocreate=false\n"))
     spec.config = [ConfigEntry(key: "reconfigEnabled", value: "false")]
     #expect(text().contains("reconfigEnabled=false\n"))
@@ -68,17 +47,16 @@ import Testing
     defer { try? FileManager.default.removeItem(at: home) }
     let folder = EnsembleFolder("lost", home: home.path)
     let spec = EnsembleSpec.local(name: "lost", count: 2)
-    try folder.save(spec)
+    var state = try folder.store.update { $0.begin(spec, startsAll: true) }
     func server(_ place: Int) -> ServerFolder {
-        ServerFolder(spec.servers[place], of: spec, in: folder.path, given: folder.given(of: spec))
+        ServerFolder(spec.servers[place], of: spec, in: folder.path, given: state.given(of: spec))
     }
-    try folder.makeOperatorCredential()
-    try folder.makeIdentity()
     let before = server(0).stamp
     try server(0).write(in: POSIXFileSystem())
-    #expect(!folder.isCredentialLost)
+    #expect(!state.isCredentialLost)
     try FileManager.default.removeItem(at: home.appending(path: "lost/operator"))
-    #expect(folder.isCredentialLost)
+    state = try folder.state
+    #expect(state.isCredentialLost)
     // The digest is still in the zoo.cfg of the first server, so the second one gets it, too.
     #expect(server(0).stamp == before)
     #expect(server(1).configurationText.contains("superDigest="))

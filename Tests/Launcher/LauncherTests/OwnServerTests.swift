@@ -19,7 +19,7 @@ private func withServer(_ body: (ServerFolder) throws -> Void) throws {
     defer { try? FileManager.default.removeItem(atPath: path) }
     let spec = EnsembleSpec.local(name: "one", count: 3)
     let folder = EnsembleHome(path).folder("one")
-    try folder.save(spec)
+    try folder.store.update { $0.spec = spec }
     try POSIXFileSystem().makeDirectory(folder.path + "/1")
     try body(ServerFolder(spec.servers[0], of: spec, in: folder.path))
 }

@@ -188,20 +188,6 @@ func refusesTwoReadings() throws -> Bool {
     return (try? ensemble.change { try $0.adopt(file) }) == nil
 }
 
-@Test func `a change of members stops at a file of former servers that it cannot read`() throws {
-    let home = NSTemporaryDirectory() + "aviary-former-\(UInt64.random(in: 0 ... .max))"
-    defer { try? FileManager.default.removeItem(atPath: home) }
-    let (folder, spec) = (EnsembleHome(home).folder("made"), try parsed(text))
-    try folder.save(spec)
-    _ = try DesiredState(folder)
-    try FileManager.default.createDirectory(
-        atPath: folder.path + "/former", withIntermediateDirectories: true)
-    let error = #expect(throws: (any Error).self) { try DesiredState(folder) }
-    #expect("\(try #require(error))".contains("made/former"))
-    try folder.noteLeftover(9)
-    #expect(throws: (any Error).self) { try folder.leftovers() }
-}
-
 @Test func `the ensemble's folder stores former servers, and a note explains new ids`()
     throws
 {
@@ -215,30 +201,22 @@ func refusesTwoReadings() throws -> Bool {
     record.servers[0].dataDir = nil
     record.servers[0].succession = Succession(place: 1, chosen: [.client, .dataDir])
     record.servers.sort { $0.id < $1.id }
-    try folder.save(record)
+    try folder.store.update { $0.spec = record }
     try FileManager.default.createDirectory(
         atPath: folder.path + "/removed/1-100000007", withIntermediateDirectories: true)
-    try folder.rememberFormer(spec.servers[0])
-    #expect(try folder.readFormerServers().map(\.dataDir) == ["/disk/1"])
+    try folder.store.update { $0.rememberFormer(spec.servers[0]) }
+    #expect(try folder.state.former.map(\.dataDir) == ["/disk/1"])
     #expect(
-        folder.meaning(of: spec).servers.map(\.ports.client) == record.servers.map(\.ports.client))
+        try folder.state.meaning(of: spec).servers.map(\.ports.client)
+            == record.servers.map(\.ports.client))
     let file = home + "/made.yaml"
     try text.write(toFile: file, atomically: true, encoding: .utf8)
-    try folder.rememberSpecFile(file)
-    #expect(folder.staleSpecFile == nil)
+    try folder.store.update { $0.rememberSpecFile(file) }
+    #expect(try folder.state.staleSpecFile == nil)
     #expect(
-        folder.specStanding?.note(ensemble: "made")
+        try folder.state.specStanding?.note(ensemble: "made")
             == "In \(file), server 1 is now server 5: an id is never used twice. The file needs no edit."
     )
-    // `up` starts the existing servers, and leaves changes of the members to `apply`.
-    let found = Resumption.Found(isAnyRunning: false, hasMembers: true, hasData: { _ in true })
-    let same = try Resumption(spec, record, in: folder) { _ in found }
-    #expect(SpecDifference.between(same.spec, record) == [] && same.left == [])
-    let less = try Resumption(parsed("servers: [{id: 1}, {id: 3}, {id: 4}]"), record, in: folder) {
-        _ in found
-    }
-    #expect(less.spec.servers.map(\.id) == [2, 3, 4, 5])
-    #expect(less.left.map(\.text) == ["server 2 leaves"])
 }
 
 @Test func `a server that was only removed gets no stand-in`() throws {

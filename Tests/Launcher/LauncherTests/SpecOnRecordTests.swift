@@ -62,15 +62,17 @@ private var lived: EnsembleSpec {
     let home = NSTemporaryDirectory() + "aviary-spec-\(UInt64.random(in: 0 ... .max))"
     defer { try? FileManager.default.removeItem(atPath: home) }
     let folder = EnsembleHome(home).folder("made")
-    try folder.save(EnsembleSpec.local(name: "made", count: 3))
-    #expect(folder.specFile == nil && folder.staleSpecFile == nil)
+    try folder.store.update { $0.spec = EnsembleSpec.local(name: "made", count: 3) }
+    #expect(try folder.state.specFile == nil && folder.state.staleSpecFile == nil)
     let file = home + "/a file.yaml"
-    try folder.rememberSpecFile(file)
-    #expect(folder.specFile == file && folder.staleSpecFile == nil, "there is no such file")
+    try folder.store.update { $0.rememberSpecFile(file) }
+    #expect(
+        try folder.state.specFile == file && folder.state.staleSpecFile == nil,
+        "there is no such file")
     try "servers: 3\n".write(toFile: file, atomically: true, encoding: .utf8)
-    #expect(folder.staleSpecFile == nil)
+    #expect(try folder.state.staleSpecFile == nil)
     try "servers: 5\n".write(toFile: file, atomically: true, encoding: .utf8)
-    #expect(folder.staleSpecFile == file)
+    #expect(try folder.state.staleSpecFile == file)
 }
 
 @Test func `the id of a former member is not used again while its files exist`() throws {
@@ -113,4 +115,9 @@ private var lived: EnsembleSpec {
     var full = desired(three, former: Array(4...255))
     try full.add(1, isObserver: false)
     #expect(full.spec.servers.map(\.id) == [1, 2, 3, 256])
+}
+
+extension DesiredState {
+    /// Whether a spec file would change the ensemble, or cannot be applied any more.
+    func isStale(_ file: EnsembleSpec) -> Bool { !SpecStanding("", file, self).changes.isEmpty }
 }

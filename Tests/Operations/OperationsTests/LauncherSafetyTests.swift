@@ -21,7 +21,7 @@ private func withFolder(_ body: (EnsembleFolder) throws -> Void) throws {
     let path = NSTemporaryDirectory() + "aviary-safety-\(UInt64.random(in: 0 ... .max))"
     defer { try? FileManager.default.removeItem(atPath: path) }
     let folder = EnsembleHome(path).folder("one")
-    try folder.save(EnsembleSpec.local(name: "one", count: 3))
+    try folder.store.update { $0.spec = EnsembleSpec.local(name: "one", count: 3) }
     try body(folder)
 }
 
@@ -43,7 +43,7 @@ private func mode(_ path: String) throws -> Int {
         #expect(failures.withLock { $0 } == [])
         #expect(
             try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted() == [
-                "launcher", "spec",
+                "launcher", "spec", "state.json", "state.lock",
             ])
     }
 }
@@ -52,12 +52,12 @@ private func mode(_ path: String) throws -> Int {
     try withFolder { folder throws in
         #expect(try mode(folder.path) == 0o700)
         #expect(try mode(folder.path + "/launcher") == 0o600)
-        try folder.makeOperatorCredential()
-        #expect(try mode(folder.path + "/operator") == 0o600)
-        try folder.makeIdentity()
-        let spec = try #require(try folder.load())
+        try folder.store.update { $0.credential = .random() }
+        #expect(try mode(folder.credentialPath) == 0o600)
+        try folder.store.update { $0.identity = $0.randomIdentity() }
+        let spec = try #require(try folder.state.spec)
         let server = ServerFolder(
-            spec.servers[0], of: spec, in: folder.path, given: folder.given(of: spec))
+            spec.servers[0], of: spec, in: folder.path, given: try folder.state.given(of: spec))
         try server.write(in: server.fileSystem)
         #expect(try mode(server.configurationPath) == 0o600)
     }
@@ -77,16 +77,16 @@ private func mode(_ path: String) throws -> Int {
     try withFolder { folder throws in
         let lock = try ChangeLock(folder)
         let error = #expect(throws: LauncherError.self) {
-            try folder.exclusively(for: "down") {}
+            try ChangeLock.holding(folder, for: "down") {}
         }
         #expect(error?.description.contains("process \(getpid()) is changing one") == true)
         #expect(error?.description.contains("kill \(getpid())") == true)
-        lock.isHeldUntilHere()
+        lock.release()
     }
     try withFolder { folder throws in
-        try folder.exclusively(for: "down") {}
-        try folder.exclusively(for: "start") {}
-        #expect(!FolderLock.isHeld(folder))
+        try ChangeLock.holding(folder, for: "down") {}
+        try ChangeLock.holding(folder, for: "start") {}
+        #expect(try !ManagedEnsemble(folder).isChangingHere)
     }
 }
 
@@ -95,13 +95,13 @@ private func mode(_ path: String) throws -> Int {
         let begun = MonotonicClock.seconds()
         let entered = DispatchSemaphore(value: 0)
         DispatchQueue.global().async {
-            try? folder.exclusively(for: "start") {
+            try? ChangeLock.holding(folder, for: "start") {
                 entered.signal()
                 MonotonicClock.sleep(milliseconds: 600)
             }
         }
         entered.wait()
-        try folder.exclusively(for: "down") {
+        try ChangeLock.holding(folder, for: "down") {
             #expect(MonotonicClock.seconds() - begun > 0.5)
         }
     }
@@ -109,10 +109,10 @@ private func mode(_ path: String) throws -> Int {
 
 @Test func `a verb that has waited for the lock sees what the other one has changed`() throws {
     try withFolder { folder throws in
-        var spec = try #require(try folder.load())
+        var spec = try #require(try folder.state.spec)
         var ensemble = try ManagedEnsemble(spec, in: folder, binary: "/usr/bin/true")
         spec.servers[0].id += 3
-        try folder.save(spec)
+        try folder.store.update { $0.spec = spec }
         let ids = try ensemble.exclusively(for: "down") { $0.servers.map(\.server.id) }
         #expect(Set(ids) == [2, 3, 4] && Set(ensemble.spec.servers.map(\.id)) == Set(ids))
     }
@@ -120,13 +120,13 @@ private func mode(_ path: String) throws -> Int {
 
 @Test func `no server starts in the folder of a purged ensemble`() throws {
     try withFolder { folder throws in
-        let spec = try #require(try folder.load())
+        let spec = try #require(try folder.state.spec)
         var ensemble = try ManagedEnsemble(spec, in: folder, binary: "/usr/bin/true")
         #expect(try ensemble.purge() == [])
-        #expect(folder.isGone)
+        #expect(folder.store.isGone)
         let error = #expect(throws: LauncherError.self) { try ensemble.start(1) }
         #expect(error?.description.contains("removed by another command") == true)
-        #expect(throws: LauncherError.self) { try folder.exclusively(for: "start") {} }
+        #expect(throws: LauncherError.self) { try ChangeLock.holding(folder, for: "start") {} }
         #expect(try !POSIXFileSystem().exists(folder.path))
     }
 }
@@ -136,7 +136,7 @@ private func mode(_ path: String) throws -> Int {
         let other = EnsembleFolder("two", home: String(folder.path.dropLast("/one".count)))
         struct Refused: Error {}
         #expect(throws: Refused.self) {
-            try other.exclusivelyBeginning(for: "up") { throw Refused() }
+            try ChangeLock.beginning(other, for: "up") { throw Refused() }
         }
         #expect(try !POSIXFileSystem().exists(other.path))
     }

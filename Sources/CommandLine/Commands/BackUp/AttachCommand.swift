@@ -44,7 +44,7 @@ struct AttachCommand: ParsableCommand {
     }
 
     private var isBackup: Bool {
-        (try? POSIXFileSystem().list(source)) != nil || source.hasSuffix(EnsembleFolder.sealedName)
+        (try? POSIXFileSystem().list(source)) != nil || source.hasSuffix(SharedRecord.fileName)
     }
 
     func run() throws {
@@ -55,14 +55,16 @@ struct AttachCommand: ParsableCommand {
                 || source.hasSuffix(".yaml")
             let spec = isFile && !isBackup ? try SpecFile.read(source) : nil
             let folder = try key.map { try attach(spec, key: $0) } ?? adopt(spec)
-            if spec != nil { try folder.rememberSpecFile(source) }
+            if spec != nil { try folder.store.update { $0.rememberSpecFile(source) } }
             CommandHints.concern(folder.name, in: home)
             let found = try EnsembleTarget.managed(folder).managed()
             output.show(
                 .fields([
                     "ensemble": .string(folder.name), "connect": .string(found.spec.connectString),
                 ]), "This machine operates \(folder.name) now: \(found.spec.connectString)")
-            folder.noteNewRecord()
+            Upkeep(folder).noteNewRecord()
+            // The doctor reports it if the backups of this machine have got no certificate.
+            if found.state.authority != nil { try? CertificateKeeper(folder).prepare(nil) }
             for line in found.unreachable() { Program.note(line) }
             if let advice = advice(found) { Program.note(advice) }
         }
@@ -98,7 +100,7 @@ struct AttachCommand: ParsableCommand {
             throw LauncherError(.misused, "--without-key needs a spec with runtime: ssh")
         }
         let folder = ensemble.place.home.folder(ensemble.name ?? spec.name)
-        try folder.adopt(spec.closedByDefault())
+        try Adoption(folder).adopt(spec.closedByDefault())
         return folder
     }
 
@@ -117,8 +119,8 @@ struct AttachCommand: ParsableCommand {
                 "No server has data. To restore it: \(run: .down) && \(run: .restore, backup) && "
                 ++ "\(run: .up, "--detach")"
         }
-        guard found.spec.isSupervised, found.folder.supervisor == nil,
-            found.folder.supervisorElsewhere == nil
+        guard found.spec.isSupervised, SupervisorProcess(found.folder) == nil,
+            found.supervisorElsewhere == nil
         else { return nil }
         return "No supervisor runs. To start one: \(run: .supervise, "--detach")"
     }

@@ -117,8 +117,8 @@ struct RecoverCommand: AsyncParsableCommand {
             if output.json, let report { output.show(.object(subject + report.fields), "") }
             throw error
         }
-        found.folder.noteOrAdjustSupervisor()
-        try await found.folder.settleAccess(seconds: timeout, Interruption())
+        Upkeep(found.folder).noteOrAdjustSupervisor()
+        try await Upkeep(found.folder).settleAccess(seconds: timeout, Interruption())
         let milliseconds = Int((MonotonicClock.seconds() - begun) * 1000)
         let addresses = status.servers.map(\.clientAddress).joined(separator: ",")
         output.show(

@@ -98,10 +98,3 @@ extension RecoveryOutput {
             reading: { ShownReading($0) })
     }
 }
-
-extension EnsembleFolder {
-    /// Says that a restore was interrupted, before something completes it.
-    func noteOpenRestore() {
-        if let openRestoreNote { Program.note(openRestoreNote) }
-    }
-}

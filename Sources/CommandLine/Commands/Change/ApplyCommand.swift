@@ -3,6 +3,7 @@ import EnsemblePlan
 import Formats
 import Messages
 import Reconciler
+import Runtimes
 import Specs
 import Supervision
 
@@ -44,6 +45,7 @@ struct ApplyCommand: AsyncParsableCommand {
             if abandon { return try await giveUp() }
             let path = source
             var source = try DesiredStateSource(path, options, isExclusive: true)
+            defer { source.lock?.release() }
             source.dropsPlainClients = dropPlainClients
             if let version = source.madeFor { try await check(source, version, path ?? "FILE") }
             try await options.apply(source)
@@ -53,8 +55,8 @@ struct ApplyCommand: AsyncParsableCommand {
     /// Gives up the interrupted change: the current state becomes the desired state.
     private func giveUp() async throws {
         let folder = try options.find()
-        try folder.interruptRepair()
-        let result = try await folder.abandonChange()
+        try folder.store.update { $0.interruptRepair() }
+        let result = try await ChangeAbandonment.perform(in: folder)
         func list(_ differences: [SpecDifference]?) -> JSONValue {
             .list((differences ?? []).map { .string($0.text) })
         }

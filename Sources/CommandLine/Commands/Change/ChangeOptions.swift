@@ -63,7 +63,7 @@ struct ChangeOptions: ParsableArguments {
         guard credential != nil else { return }
         throw LauncherError(
             .misused,
-            "aviary started \(folder.name) and keeps its credential in \(folder.path)/operator: "
+            "aviary started \(folder.name) and keeps its credential in \(folder.credentialPath): "
                 + "leave out --credential")
     }
 
@@ -78,12 +78,13 @@ struct ChangeOptions: ParsableArguments {
     ) async throws {
         let folder = try leavingStopped ? ensemble.find().runningFolder() : find()
         try refuseCredential(for: folder)
-        let lock = try HeldChangeLock(folder)
+        let lock = try ChangeLock(folder)
+        defer { lock.release() }
         var desired = try DesiredState(folder)
         try await edit(&desired, folder)
         for note in desired.notes { Program.note(note) }
         desired.noteCarriedAlong(folder)
-        var source = DesiredStateSource(desired.spec, in: folder, holding: lock)
+        var source = try DesiredStateSource(desired.spec, in: folder, holding: lock)
         source.wayBack = desired.cost.wayBack
         source.unrecordedLeaving = unrecordedLeaving
         source.leavesStopped = leavingStopped
@@ -95,8 +96,8 @@ struct ChangeOptions: ParsableArguments {
         try checkCertificates(of: source)
         let folder = ensemble.place.home.folder(source.name)
         // A change that stops half way can have given the servers certificates to renew.
-        defer { if source.isLocal { folder.noteOrAdjustSupervisor() } }
-        defer { if source.isLocal { folder.noteNewRecord() } }
+        defer { if source.isLocal { Upkeep(folder).noteOrAdjustSupervisor() } }
+        defer { if source.isLocal { Upkeep(folder).noteNewRecord() } }
         let clients = source.clients
         source.noteLostAddresses()
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
@@ -111,7 +112,7 @@ struct ChangeOptions: ParsableArguments {
             }, name: source.name,
             afterSteps: {
                 if source.isLocal {
-                    access = try await folder.settleAccess(seconds: timeout, $0) ?? access
+                    access = try await Upkeep(folder).settleAccess(seconds: timeout, $0) ?? access
                 }
             },
             done: { report in
@@ -127,7 +128,7 @@ struct ChangeOptions: ParsableArguments {
                 "interrupted between two steps. To continue: '\(source.resume)'"
                     ++ source.abandonment
             })
-        if source.isLocal { try folder.requireClosed() }
+        if source.isLocal { try Upkeep(folder).requireClosed() }
     }
 
     /// Carries out a change; the caller supplies the final messages, and JSON fields of its own.
@@ -278,13 +279,13 @@ extension ManagedEnsemble {
         for finding in Doctor.renewals(of: self) {
             Program.note("\(finding.text). Next: \(finding.remedy)" as Message)
         }
-        if folder.isCredentialLost {
+        if state.isCredentialLost {
             Program.note(
                 "the administrator's password of \(folder.name) is lost, so no command can change the "
-                    ++ "members. '\(folder.credentialRemedy)' creates a new one and restarts every "
+                    ++ "members. '\(state.credentialRemedy)' creates a new one and restarts every "
                     ++ "server with it")
         }
-        guard !isChanging, folder.hasOpenChange else { return }
+        guard !isChanging, hasOpenChange else { return }
         Program.note(
             "a change of \(folder.name) is not complete: '\(run: .plan)' shows the open "
                 ++ "steps, '\(run: .apply)' continues it, and '\(run: .apply, "--abandon")' gives "

@@ -30,7 +30,8 @@ struct DesiredStateSource {
     /// Whether the change may shut out clients that connect without TLS.
     var dropsPlainClients = false
     /// The change lock, held until the change is complete.
-    private var lock: HeldChangeLock?
+    private(set) var lock: ChangeLock?
+    private var recordedSpecFile: String?
     /// The spec file to remember after the change, for an ensemble of this machine.
     private var specFile: String?
     /// Whether the user has named the ensemble, too.
@@ -43,13 +44,16 @@ struct DesiredStateSource {
     private(set) var edits: [SpecDifference] = []
 
     /// Creates the desired state of an ensemble of this machine.
-    init(_ wanted: EnsembleSpec, in folder: EnsembleFolder, holding lock: HeldChangeLock? = nil) {
+    init(_ wanted: EnsembleSpec, in folder: EnsembleFolder, holding lock: ChangeLock? = nil) throws
+    {
         self.init(.local(folder), wanted)
         self.lock = lock
-        if let record = try? folder.load() {
+        let state = try folder.state
+        recordedSpecFile = state.specFile
+        if let record = state.spec {
             edits = SpecDifference.between(record, record.supervised(like: wanted))
         }
-        self.isContinued = ((try? folder.loadWanted()) ?? nil) != nil
+        self.isContinued = state.wanted != nil
     }
 
     private init(_ ensemble: Ensemble, _ wanted: EnsembleSpec) {
@@ -62,15 +66,15 @@ struct DesiredStateSource {
     /// If `isExclusive`, it takes the change lock: no other process can change anything before the
     /// last step.
     init(_ path: String?, _ options: ChangeOptions, isExclusive: Bool = false) throws {
-        func lock(_ folder: EnsembleFolder) throws -> HeldChangeLock? {
-            folder.catchUp()
-            return isExclusive ? try HeldChangeLock(folder) : nil
+        func lock(_ folder: EnsembleFolder) throws -> ChangeLock? {
+            try Upkeep(folder).catchUp()
+            return isExclusive ? try ChangeLock(folder) : nil
         }
         guard let path else {
             let folder = try options.find()
             try options.refuseCredential(for: folder)
             let lock = try lock(folder)
-            self.init(try DesiredState(folder).spec, in: folder, holding: lock)
+            try self.init(DesiredState(folder).spec, in: folder, holding: lock)
             return
         }
         let home = options.ensemble.place.home
@@ -86,7 +90,7 @@ struct DesiredStateSource {
             CommandHints.concern(folder.name, in: home)
             let lock = try lock(folder)
             try file.check(in: folder)
-            self.init(file.wanted, in: folder, holding: lock)
+            try self.init(file.wanted, in: folder, holding: lock)
             madeFor = file.madeFor
             unrecordedLeaving = nil
             return
@@ -106,7 +110,7 @@ struct DesiredStateSource {
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
             Doctor.noteBackupFolder(of: spec)
-            if isExclusive { try folder.correctLogin(from: spec) }
+            if isExclusive { try SharedRecord(folder).correctLogin(from: spec) }
             let lock = try lock(folder)
             if isExclusive {
                 try AddressChange(of: folder, to: spec)?.requireOldAddresses(or: [
@@ -117,7 +121,7 @@ struct DesiredStateSource {
             try desired.adopt(spec)
             desired.noteAdoption(of: path)
             if isExclusive { desired.noteCarriedAlong(folder) }
-            self.init(desired.spec, in: folder, holding: lock)
+            try self.init(desired.spec, in: folder, holding: lock)
             unrecordedLeaving = nil
             specFile = NamedFile.isPassing(path) ? nil : Files.absolute(path)
             isNamed = options.ensemble.name != nil
@@ -148,7 +152,7 @@ struct DesiredStateSource {
         case .local(let folder):
             settings.specFile = spec ?? "SPEC"
             settings.hasEdits =
-                try folder.load().map { !SpecDifference.between($0, wanted).isEmpty } ?? false
+                try folder.state.spec.map { !SpecDifference.between($0, wanted).isEmpty } ?? false
             return try ChangeApplier(
                 .hosted(folder, binary: Program.path, lock: lock), to: wanted, settings)
         case .external(let authentication, let path, _):
@@ -169,7 +173,7 @@ struct DesiredStateSource {
     /// The spec file that describes the ensemble, if one is known.
     var spec: String? {
         switch ensemble {
-        case .local(let folder): specFile ?? folder.specFile
+        case .local: specFile ?? recordedSpecFile
         case .external(_, let path, _): path
         }
     }
@@ -182,7 +186,7 @@ struct DesiredStateSource {
 
     /// Deletes the record of a change that was interrupted after its last step.
     func finish() {
-        if case .local(let folder) = ensemble { try? folder.finishChange(wanted) }
+        if case .local(let folder) = ensemble { try? ManagedEnsemble(folder).finishChange(wanted) }
     }
 
     /// The command that continues an interrupted change.
@@ -203,7 +207,7 @@ struct DesiredStateSource {
     var clients: [String] {
         switch ensemble {
         case .local(let folder):
-            (((try? folder.load()) ?? nil) ?? wanted).connectString.split(separator: ",")
+            ((try? folder.state.spec) ?? wanted).connectString.split(separator: ",")
                 .map(String.init).sorted()
         // Only the servers know which part of the spec is in force already.
         case .external: []
@@ -231,7 +235,7 @@ struct DesiredStateSource {
                     "warning: aviary cannot record that \(specFile) is the spec of \(folder.name): "
                         ++ LauncherError(describing: error).message)
             }
-        } else if let note = folder.specStanding?.note(ensemble: folder.name) {
+        } else if let note = try? folder.state.specStanding?.note(ensemble: folder.name) {
             Program.note(note)
         }
     }
@@ -240,7 +244,7 @@ struct DesiredStateSource {
     var remedy: Message {
         switch ensemble {
         case .local(let folder):
-            folder.lostAddress?.message
+            (try? folder.state)?.lostAddress?.message
                 ?? ("'\(run: .status)' shows which servers are missing, and "
                     ++ "'\(run: .up, "--ensemble", folder.name)' starts them")
         case .external(_, let spec, _):
@@ -289,7 +293,8 @@ extension ChangePlanFile {
     /// Throws if the plan would bring back a removed server or application.
     fileprivate func check(in folder: EnsembleFolder) throws {
         try DesiredState(folder).check(wanted)
-        guard try ![applications, wanted.applications].contains(folder.load()?.applications) else {
+        guard try ![applications, wanted.applications].contains(folder.state.spec?.applications)
+        else {
             return
         }
         throw LauncherError(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
+import Ensembles
 import Messages
 import Reconciler
 import Runtimes
@@ -50,11 +51,12 @@ struct PlanCommand: AsyncParsableCommand {
                 }
                 let file = ChangePlanFile(
                     ensemble: name, madeFor: plan.madeFor, wanted: source.wanted,
-                    applications: try options.ensemble.place.home.folder(name).load()?.applications)
+                    applications: try options.ensemble.place.home.folder(name).state.spec?
+                        .applications)
                 try LauncherFile.write(file.text(plan), asked: Files.absolute(out))
             }
             let folder = source.isLocal ? options.ensemble.place.home.folder(name) : nil
-            let access = try await folder?.changeAccess(
+            let access = try await folder.map { try ManagedEnsemble($0) }?.changeAccess(
                 to: source.wanted.applications, isPlan: true, seconds: options.timeout)
             // No step is left of the interrupted change: delete its record.
             let hasChanges = !plan.entries.isEmpty || !source.edits.isEmpty || access != nil

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Ensembles
 
 /// The subcommand `aviary remove ID…`.
 struct RemoveCommand: AsyncParsableCommand {
@@ -16,7 +17,9 @@ struct RemoveCommand: AsyncParsableCommand {
             let ids = try servers.ids(for: "remove")
             try await options.change(unrecordedLeaving: ids) { desired, folder in
                 // Only the committed configuration lists members that aviary did not start.
-                let others = desired.unknown(among: ids).isEmpty ? [] : try await folder.memberIDs()
+                let others =
+                    desired.unknown(among: ids).isEmpty
+                    ? [] : try await ManagedEnsemble(folder).memberIDs()
                 try desired.remove(ids, others: others)
                 desired.noteCost()
             }

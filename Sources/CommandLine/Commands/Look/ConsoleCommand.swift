@@ -59,9 +59,9 @@ struct ConsoleCommand: ParsableCommand {
                     "There is no browser here. To open the address on another machine, type there: "
                         + ConsolePlace.tunnel(place.port, to: "THIS_HOST"))
             }
-            if found.folder.operatorCredential != nil {
+            if found.state.credential != nil {
                 Program.note(
-                    "The user and password of the administrator are in \(found.folder.path)/operator"
+                    "The user and password of the administrator are in \(found.folder.credentialPath)"
                 )
             }
         }

@@ -2,6 +2,7 @@ import ArgumentParser
 import AviaryClient
 import Configuration
 import ContainerImage
+import Ensembles
 import Formats
 import ServerProbes
 import Storage
@@ -84,10 +85,10 @@ struct HealthCommand: ParsableCommand {
             false,
             "\(question == .live ? "not alive" : "not ready"): no server of \(target.word) runs")
         let places =
-            try target.folder?.runningPlaces()
+            try target.folder.map { try ManagedEnsemble($0).runningPlaces() }
             ?? ConnectString.eachServer(in: target.connectString()).map { ($0.host, $0.port) }
         for place in places {
-            last = health(of: place, target.security)
+            last = try health(of: place, target.security)
             if last.isGood { break }
         }
         return last

@@ -28,7 +28,7 @@ struct ListCommand: ParsableCommand {
             var values: [JSONValue] = []
             for name in home.names {
                 let folder = home.folder(name)
-                guard let spec = try folder.load() else { continue }
+                guard let spec = try folder.state.spec else { continue }
                 let ensemble = try ManagedEnsemble(spec, in: folder, binary: Program.path)
                 let running = ensemble.servers.count { ServerProcess($0).pid != nil }
                 let isCurrent = home.current == name

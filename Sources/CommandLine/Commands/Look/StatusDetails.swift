@@ -16,7 +16,7 @@ struct StatusDetails {
             if status.quorum.mayFail != nil { lines.append(line) }
         }
         guard let own = source.own else { return }
-        let state = SupervisorState(own.folder)
+        let state = SupervisorState(own)
         fields.append(.init("supervisor", state.json))
         if own.spec.isSupervised || state.pid != nil { lines += state.lines.map(Program.text) }
     }

@@ -37,14 +37,14 @@ struct DownCommand: ParsableCommand {
             if purge, ask { try confirm(found.folder.name) }
             let interruption = Interruption()
             found.announceLoss(found.servers.map(\.server.id))
-            try found.folder.interruptRepair()
+            try found.folder.store.update { $0.interruptRepair() }
             var left: [String] = []
             var chosen: (own: [String], former: [String]) = ([], [])
             let stopped = try found.exclusively(for: "down") { found in
                 // Only now: a refused command must not leave the servers without it.
-                found.folder.stopSupervisor()
+                SupervisorProcess.stop(found.folder)
                 if found.spec.runtime == .process { chosen = found.chosenDirectories }
-                let stopped = try found.stopShowingProgress(nil, interruption)
+                let stopped = try found.stopShowingProgress(nil, interruption, purging: purge)
                 BackupKeeper(found.folder, binary: Program.path).stop()
                 found.dismantle()
                 if purge { left = try found.purge() }
@@ -94,10 +94,12 @@ extension ManagedEnsemble {
     /// Stops servers.
     ///
     /// After Ctrl-C it throws at once; the servers still end by themselves.
-    func stopShowingProgress(_ ids: [Int]?, _ interruption: Interruption) throws -> [Int] {
+    func stopShowingProgress(_ ids: [Int]?, _ interruption: Interruption, purging: Bool = false)
+        throws -> [Int]
+    {
         var progress = Progress()
         defer { progress.finish() }
-        let stopped = try stop(ids) { left in
+        let stopped = try stop(ids, purging: purging) { left in
             progress.update("stopping, \(left) still running")
             return !interruption.hasCome
         }

@@ -10,7 +10,7 @@ struct ForegroundRun {
 
     /// Returns when all servers are stopped, by a signal or by another command.
     func run(until interruption: Interruption) async throws {
-        ensemble.folder.stopSupervisor()
+        SupervisorProcess.stop(ensemble.folder)
         let supervisor = SupervisorRun(ensemble) { Program.note($0) }
         var ids = ensemble.spec.servers.map(\.id)
         var log = MergedLog(ensemble.servers, isColoured: Program.isColoured, fromStart: false)

@@ -47,7 +47,7 @@ struct Readiness {
         }
         // A majority can serve although a server is late.
         if isReady || status.leader != nil, !hasLost {
-            _ = try await ensemble.folder.changeAccess(
+            _ = try await ManagedEnsemble(ensemble.folder).changeAccess(
                 to: ensemble.spec.applications, seconds: seconds
             ) { interruption.hasCome }
         }

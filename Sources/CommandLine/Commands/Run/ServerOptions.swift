@@ -29,11 +29,16 @@ struct ServerOptions: ParsableArguments {
         let loss = remedy == nil ? nil : found.announceLoss(ids)
         var missed: [Int] = []
         for server in found.servers where ids.contains(server.server.id) {
-            guard try ServerProcess(server).signal(signal) else {
-                missed.append(server.server.id)
-                continue
+            let id = server.server.id
+            // Without the hold, a supervisor would replace a paused server.
+            if signal == .stop, try ServerProcess(server).signal(.probe) {
+                try found.folder.store.update { $0.holds[id] = .paused }
             }
-            found.folder.setHold(signal == .stop ? .paused : nil, server.server.id)
+            if try !ServerProcess(server).signal(signal) {
+                missed.append(id)
+            } else if signal != .stop {
+                try found.folder.store.update { $0.holds[id] = nil }
+            }
         }
         let unreachable = found.unreachable(among: missed)
         report(found, ids.filter { !missed.contains($0) }, done)
@@ -83,7 +88,7 @@ extension ManagedEnsemble {
         let known = servers.map(\.server.id)
         let unknown = ids.filter { !known.contains($0) }
         for id in unknown {
-            guard let place = folder.formerPlace(of: id) else { continue }
+            guard let place = state.formerPlace(of: id) else { continue }
             throw LauncherError(
                 .misused,
                 "server \(id) was removed from \(folder.name) permanently. Its files are "
@@ -110,7 +115,9 @@ extension CompletionKind {
         guard let options = try? EnsembleOptions.parse(naming.flatMap { [$0, $1] }) else {
             return []
         }
-        return (try? options.place.home.find(options.name).load())?.servers.map { String($0.id) }
+        return (try? options.place.home.find(options.name).state.spec)?.servers.map {
+            String($0.id)
+        }
             ?? []
     }
 }

@@ -15,11 +15,11 @@ struct StartCommand: AsyncParsableCommand {
             var started: [Int] = []
             // The data may have an older policy, as after a restore.
             let hasPolicy =
-                ensemble.spec.hasApplications || !CertificateKeeper(ensemble.folder).revoked.isEmpty
+                ensemble.spec.hasApplications || !ensemble.state.revoked.isEmpty
             let needsPolicy = hasPolicy && ensemble.status().leader == nil
             try ensemble.exclusively(for: "start") { ensemble in
                 try ensemble.checkIDs(servers.ids)
-                ensemble.folder.noteOpenRestore()
+                if let note = ensemble.openRestoreNote { Program.note(note) }
                 for id in servers.ids {
                     if try ensemble.start(id) {
                         started.append(id)
@@ -30,7 +30,7 @@ struct StartCommand: AsyncParsableCommand {
             }
             try servers.checkAlive(ensemble, started)
             servers.report(ensemble, started, "started")
-            try ensemble.folder.adjustSupervisor()
+            try Upkeep(ensemble.folder).adjustSupervisor()
             guard needsPolicy else { return }
             let voters = ensemble.spec.servers.count { !$0.isObserver }
             let (hasLeader, _) = ensemble.wait(seconds: 60) {
@@ -38,7 +38,9 @@ struct StartCommand: AsyncParsableCommand {
             } while: { status in
                 status.servers.count { $0.pid != nil } > voters / 2
             }
-            if hasLeader { try await ensemble.folder.settleAccess(seconds: 60, Interruption()) }
+            if hasLeader {
+                try await Upkeep(ensemble.folder).settleAccess(seconds: 60, Interruption())
+            }
         }
     }
 }

@@ -42,7 +42,7 @@ struct SuperviseCommand: AsyncParsableCommand {
             case nil, .background: try await supervise(found)
             case .detach:
                 Program.show(
-                    "The supervisor runs (process \(try found.folder.startSupervisor(binary: Program.path)))"
+                    "The supervisor runs (process \(try SupervisorProcess.start(found.folder, binary: Program.path)))"
                 )
             case .install:
                 try service.install()
@@ -57,7 +57,13 @@ struct SuperviseCommand: AsyncParsableCommand {
                 Program.show(
                     "\(found.folder.name) has no service now. Its servers stay as they are")
             case .clear:
-                try found.folder.allowRepairs()
+                // An open attempt goes on.
+                try ChangeLock.holding(found.folder, for: "supervise") {
+                    _ = try found.folder.store.update {
+                        $0.repairs.attempts = []
+                        $0.repairs.failure = nil
+                    }
+                }
                 Program.show("The supervisor may repair \(found.folder.name) again")
             }
         }
@@ -71,7 +77,7 @@ struct SuperviseCommand: AsyncParsableCommand {
 
     private func supervise(_ found: ManagedEnsemble) async throws {
         let (interruption, isBackground) = (Interruption(), action == .background)
-        let log = found.folder.supervisorLogPath
+        let log = SupervisorProcess.logPath(found.folder)
         let say: @Sendable (Message) -> Void = { message in
             // A server that never starts adds lines for ever.
             if isBackground, FileStatus(log)?.size ?? 0 > 8 << 20 {
@@ -86,7 +92,7 @@ struct SuperviseCommand: AsyncParsableCommand {
             let result = await run.pass()
             switch result {
             case .removed: throw found.folder.removal
-            case .standby where isBackground: if found.folder.supervisor != nil { return }
+            case .standby where isBackground: if SupervisorProcess(found.folder) != nil { return }
             case _ where result == last: break
             case .standby:
                 say("another supervisor is active. This one takes over when that one stops")
@@ -102,62 +108,10 @@ struct SuperviseCommand: AsyncParsableCommand {
                 await run.end()
                 // A service manager starts the next one.
                 guard isBackground else { throw ExitCode(ExitStatus.interrupted.rawValue) }
-                try found.folder.startSupervisor(binary: found.binary)
+                try SupervisorProcess.start(found.folder, binary: found.binary)
                 return
             }
         } while !interruption.wait(milliseconds: 500)
         await run.end()
-    }
-}
-
-extension EnsembleFolder {
-    /// Throws if a server serves clients without TLS, although the record forbids that.
-    func requireClosed() throws {
-        guard let spec = try load(),
-            let open = Doctor.plainPorts(of: ManagedEnsemble(checking: spec, in: self)).first
-        else { return }
-        throw LauncherError("\(open.text). Type: \(open.remedy)" as Message)
-    }
-
-    /// Gives the ensemble its record if it has none, for a command whose own result must stay.
-    func noteNewRecord() {
-        do {
-            if let note = try beginRecord() { Program.note(note) }
-        } catch {
-            Program.note(
-                "warning: only this machine has the record of \(name): "
-                    ++ LauncherError(describing: error).message)
-        }
-    }
-
-    /// Does what `adjustSupervisor` does, for a command whose own result must stay.
-    func noteOrAdjustSupervisor() {
-        do { try adjustSupervisor() } catch {
-            Program.note(LauncherError(describing: error).message)
-        }
-    }
-
-    /// Starts or ends the supervisor in the background, as the record says.
-    func adjustSupervisor() throws {
-        guard let spec = try load() else { return }
-        if spec.supervise == false { stopSupervisor() }
-        if !spec.isSupervised { removeHeartbeat(of: spec) }
-        if let lost = lostProgramOfSupervisor {
-            guard supervisor?.isBackground == true else {
-                return Program.note(
-                    "The supervisor's program \(lost) is gone. Give it this one: "
-                        ++ "\(run: .supervise, "--install")")
-            }
-            let pid = try startSupervisor(binary: Program.path)
-            Program.note(
-                "The supervisor's program \(lost) is gone. A new one runs (process \(pid)).")
-        }
-        guard spec.isSupervised, supervisor == nil, supervisorElsewhere == nil,
-            !ManagedEnsemble(checking: spec, in: self).isStopped
-        else { return }
-        let pid = try startSupervisor(binary: Program.path)
-        Program.note(
-            "A supervisor looks after \(name) (process \(pid)). To start it at each boot: "
-                ++ "\(run: .supervise, "--install")")
     }
 }

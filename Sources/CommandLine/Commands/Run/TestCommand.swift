@@ -107,7 +107,10 @@ struct TestCommand: ParsableCommand {
         guard let applications = ensemble.spec.applications else { return ensemble }
         let failure = OwnThread("access").wait {
             [folder = ensemble.folder, timeout] () -> (any Error)? in
-            do { _ = try await folder.changeAccess(to: applications, seconds: timeout) } catch {
+            do {
+                _ = try await ManagedEnsemble(folder).changeAccess(
+                    to: applications, seconds: timeout)
+            } catch {
                 return error
             }
             return nil

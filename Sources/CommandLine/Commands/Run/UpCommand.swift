@@ -100,13 +100,13 @@ struct UpCommand: AsyncParsableCommand {
             CommandHints.concern(folder.name, in: ensemble.place.home)
             try checkProject(of: folder)
             // Servers can serve although a host is lost, and then they need the supervisor most.
-            defer { if detach, !interruption.hasCome { folder.noteOrAdjustSupervisor() } }
-            let (chosen, started) = try folder.exclusivelyBeginning(for: "up") {
+            defer { if detach, !interruption.hasCome { Upkeep(folder).noteOrAdjustSupervisor() } }
+            let (chosen, started) = try ChangeLock.beginning(folder, for: "up") {
                 try start(wanted, in: folder)
             }
             try await Readiness(chosen, started, since: begun, isDetached: detach)
                 .await(seconds: timeout, interruption, output)
-            try folder.requireClosed()
+            try Upkeep(folder).requireClosed()
             if let left = chosen.resumption?.left, !left.isEmpty {
                 let words = spec ?? "--ensemble \(chosen.folder.name)"
                 Program.note(
@@ -121,8 +121,9 @@ struct UpCommand: AsyncParsableCommand {
             }
             try makeCurrent(chosen.folder.name)
             CommandHints.concern(folder.name, in: ensemble.place.home)
-            if detach { try folder.adjustSupervisor() }
-            let isAlone = detach && folder.supervisor == nil && folder.supervisorElsewhere == nil
+            if detach { try Upkeep(folder).adjustSupervisor() }
+            let isAlone =
+                detach && SupervisorProcess(folder) == nil && chosen.supervisorElsewhere == nil
             if chosen.spec.hasOwnCA { TLSCommand.introduce(folder, isUnsupervised: isAlone) }
             if isAlone {
                 let what =
@@ -167,8 +168,8 @@ struct UpCommand: AsyncParsableCommand {
         if let taken = chosen.resumption?.taken, !taken.isEmpty {
             Program.note("starting with the changes of the spec: \(taken.text)")
         }
-        if chosen.resumption != nil { folder.noteOpenRestore() }
-        defer { folder.noteNewRecord() }
+        if let note = chosen.openRestoreNote { Program.note(note) }
+        defer { Upkeep(folder).noteNewRecord() }
         let started = try chosen.start()
         try CertificateKeeper(folder) { Program.note($0) }.renew()
         if let spec { try SpecFile.remember(spec, in: folder, isNamed: ensemble.name != nil) }
@@ -195,7 +196,7 @@ struct UpCommand: AsyncParsableCommand {
     }
 
     private func changeAddresses(_ wanted: EnsembleSpec?, in folder: EnsembleFolder) throws {
-        guard let named = try wanted ?? folder.load(),
+        guard let named = try wanted ?? folder.state.spec,
             let change = try AddressChange(
                 of: folder, to: listen.flatMap(HostName.listenAddress).map(named.listening) ?? named
             )
@@ -206,7 +207,7 @@ struct UpCommand: AsyncParsableCommand {
                 "This machine no longer has the address \(lost), so the servers get the new one.")
             return try change.perform()
         }
-        if let lost = folder.lostAddress, change.keepsLostAddress {
+        if let lost = try folder.state.lostAddress, change.keepsLostAddress {
             throw LauncherError(lost.message)
         }
         let words = (spec.map { [$0] } ?? []) + (listen.map { ["--listen", $0] } ?? [])
@@ -233,7 +234,15 @@ struct UpCommand: AsyncParsableCommand {
         _ wanted: EnsembleSpec?, in folder: EnsembleFolder
     ) throws -> ManagedEnsemble {
         let name = folder.name
-        let known = try folder.load()
+        let named = wanted ?? EnsembleSpec.local(name: name, count: count ?? 3, portBase: port)
+        if try folder.state.spec == nil {
+            if let problem = SpecVisit.problemOfHosts(named) {
+                throw LauncherError(.wrong, problem)
+            }
+            try Adoption(folder).claimServers(for: named, file: spec.map(ShellWord.quoted))
+        }
+        let state = try folder.state
+        let known = state.spec
         if let count, let known, known.servers.count != count {
             throw LauncherError(
                 .misused,
@@ -248,16 +257,15 @@ struct UpCommand: AsyncParsableCommand {
                     ++ "\(known.connectString). Start another ensemble there: "
                     ++ "\(run: .up, "--ensemble", "NAME", "--port", port)")
         }
-        var spec =
-            wanted ?? known ?? EnsembleSpec.local(name: name, count: count ?? 3, portBase: port)
+        var spec = wanted ?? known ?? named
         if secure { spec = try secured(spec, known, in: folder) }
         if let address = listen.flatMap(HostName.listenAddress) {
             spec = spec.listening(at: address)
         }
         // Only for the file that started this ensemble. A file of another project with the same
         // name is refused.
-        if let known, folder.specFile == self.spec.map(Files.absolute),
-            let difference = folder.servers(of: spec, differFrom: known)
+        if let known, state.specFile == self.spec.map(Files.absolute),
+            let difference = state.servers(of: spec, differFrom: known)
         {
             Program.note(
                 "\(difference) Starting the existing servers. To change them: "
@@ -267,7 +275,7 @@ struct UpCommand: AsyncParsableCommand {
         }
         if let known {
             let left: String?
-            (spec, left) = folder.startable(spec, known: known)
+            (spec, left) = state.startable(spec, known: known)
             if let left {
                 Program.note(
                     "\(name) starts at its old addresses. To move it to \(left) while it "
@@ -275,10 +283,6 @@ struct UpCommand: AsyncParsableCommand {
                         ++ "\(run: .apply, self.spec.map(ShellWord.quoted) ?? "SPEC")")
             }
         } else {
-            if let problem = SpecVisit.problemOfHosts(spec) {
-                throw LauncherError(.wrong, problem)
-            }
-            try folder.claimHosts(of: spec, file: self.spec.map(ShellWord.quoted) ?? "SPEC")
             if let count, count % 2 == 0 { Program.note(EnsembleSpec.costOfEven(count)) }
             spec = spec.closedByDefault()
             if spec.serviceUser == nil,
@@ -296,7 +300,9 @@ struct UpCommand: AsyncParsableCommand {
     private func secured(
         _ spec: EnsembleSpec, _ known: EnsembleSpec?, in folder: EnsembleFolder
     ) throws -> EnsembleSpec {
-        if let known, known.tlsStage != .required, try !folder.runningAddresses().isEmpty {
+        if let known, known.tlsStage != .required,
+            try !ManagedEnsemble(folder).runningAddresses().isEmpty
+        {
             throw LauncherError(
                 "\(folder.name) runs, and serves clients without TLS. To change that while it runs, write "
                     ++ "'tls: auto' into its spec (\(run: .spec) prints one), then type: "

@@ -36,7 +36,7 @@ struct EnsembleHandle {
     /// The administrator's `user:password`; nil if the user must name it.
     var authentication: String? {
         if case .server(let server) = target { return server.authentication }
-        return own?.folder.operatorCredential?.authentication
+        return own?.state.credential?.authentication
     }
 
     /// Asks the servers for their status.

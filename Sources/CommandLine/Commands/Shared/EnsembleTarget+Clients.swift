@@ -10,10 +10,12 @@ import SystemCalls
 extension EnsembleTarget {
     /// The TLS and the login of a session, unless the user names others.
     var security: ClientSecurity {
-        switch self {
-        case .managed(let folder): folder.securityOfClients
-        case .server(let server): server.security
-        case .spec, .addresses: .ofEnvironment
+        get throws {
+            switch self {
+            case .managed(let folder): .client(of: try folder.state)
+            case .server(let server): server.security
+            case .spec, .addresses: .ofEnvironment
+            }
         }
     }
 
@@ -29,9 +31,10 @@ extension EnsembleTarget {
         case .managed(let folder):
             let end = MonotonicClock.seconds() + seconds
             while true {
-                let running = try folder.runningAddresses()
+                let running = try ManagedEnsemble(folder).runningAddresses()
                 guard running.isEmpty else {
-                    return try (withTLS ? folder.secured(running) : running).joined(separator: ",")
+                    return try (withTLS ? ManagedEnsemble(folder).secured(running) : running)
+                        .joined(separator: ",")
                 }
                 guard MonotonicClock.seconds() < end else { break }
                 MonotonicClock.sleep(milliseconds: 100)
@@ -43,10 +46,10 @@ extension EnsembleTarget {
     }
 }
 
-extension EnsembleFolder {
+extension ManagedEnsemble {
     /// Returns the addresses for TLS of the servers with these addresses for plain connections.
     fileprivate func secured(_ running: [String]) throws -> [String] {
-        guard let spec = try load(), spec.tlsStage == .off else { return running }
+        guard spec.tlsStage == .off else { return running }
         let secured = spec.servers.compactMap { server -> String? in
             let host = HostName.bracketed(spec.clientHost(of: server))
             guard let port = server.ports.secureClient,
@@ -57,7 +60,7 @@ extension EnsembleFolder {
         guard secured.isEmpty else { return secured }
         throw LauncherError(
             .misused,
-            "\(name) has no port for TLS (secureClient in its spec). Name one with -server, or leave "
+            "\(folder.name) has no port for TLS (secureClient in its spec). Name one with -server, or leave "
                 + "out -client-configuration.")
     }
 }

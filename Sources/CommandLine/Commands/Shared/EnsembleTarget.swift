@@ -102,22 +102,7 @@ enum EnsembleTarget {
                 "this command needs an ensemble that aviary has started, by its name or spec. "
                     ++ "'\(run: .ls)' lists them")
         }
-        folder.catchUp()
-        guard let spec = try folder.load() else {
-            throw LauncherError(
-                .unreachable,
-                "the ensemble \(folder.name) no longer exists in \(folder.path). "
-                    ++ "'\(run: .ls)' lists all ensembles")
-        }
-        return try ManagedEnsemble(spec, in: folder, binary: Program.path)
-    }
-}
-
-extension EnsembleFolder {
-    /// Brings the folder up to date for a command that only looks; one that changes takes the lock.
-    func catchUp() {
-        do {
-            if let note = try synchronize() { Program.note(note) }
-        } catch { Program.note("warning: " ++ LauncherError(describing: error).message) }
+        try Upkeep(folder).catchUp()
+        return try ManagedEnsemble(folder.state.requireSpec(), in: folder, binary: Program.path)
     }
 }

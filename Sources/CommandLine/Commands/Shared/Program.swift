@@ -1,4 +1,5 @@
 import ArgumentParser
+import Ensembles
 import Messages
 import SystemCalls
 
@@ -106,6 +107,7 @@ enum Program {
     static func run(
         saying say: (Message) -> Void = { note("aviary: " ++ $0) }, _ subcommand: () throws -> Void
     ) throws {
+        defer { for text in StateStore.takeWarnings() { note("warning: " + text) } }
         defer { ReadingLine.hide() }
         do {
             try subcommand()

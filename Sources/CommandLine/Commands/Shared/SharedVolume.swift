@@ -24,13 +24,11 @@ struct SharedVolume {
 
     /// Returns the variables of a server that starts; the first one makes the password.
     func variables() throws -> [String: String] {
-        guard let lock = try? Descriptor.open(folder + "/lock", [.readWrite, .create], mode: 0o600)
-        else {
+        guard let lock = try? FileLock(folder + "/lock", seconds: .infinity) else {
             throw LauncherError(
                 .wrong, "AVIARY_SHARED_DIR: \(folder) must be a volume that this user can write")
         }
-        defer { Descriptor.close(lock) }
-        while !Descriptor.tryLock(lock) { MonotonicClock.sleep(milliseconds: 10) }
+        defer { lock.release() }
         let credential = authentication.map(OperatorCredential.init) ?? .random()
         if FileStatus(folder + "/credential") == nil {
             try LauncherFile.write(credential.authentication + "\n", to: folder + "/credential")

@@ -55,9 +55,12 @@ enum SpecFile {
     /// Remembers the file as the ensemble's spec, unless another project has it and the user has not
     /// named the ensemble.
     static func remember(_ path: String, in folder: EnsembleFolder, isNamed: Bool) throws {
-        guard isNamed || folder.specOfOtherProject(than: path).flatMap({ FileStatus($0) }) == nil
+        guard
+            try isNamed
+                || folder.state.specOfOtherProject(than: path).flatMap({ FileStatus($0) })
+                    == nil
         else { return }
-        try folder.rememberSpecFile(path)
+        try folder.store.update { $0.rememberSpecFile(path) }
     }
 
     /// Whether the spec has the key `ensemble`, so that the name is its author's choice.
@@ -69,7 +72,7 @@ enum SpecFile {
     static func checkName(_ name: String, of path: String, in home: EnsembleHome) throws {
         try requireName(path, unless: home.names.allSatisfy { $0 == name })
         let folder = home.folder(name)
-        guard let other = folder.specOfOtherProject(than: path) else { return }
+        guard let other = try folder.state.specOfOtherProject(than: path) else { return }
         Program.note("\(path) means the ensemble \(folder.name), which has the spec \(other)")
     }
 
@@ -77,9 +80,10 @@ enum SpecFile {
     ///
     /// `anyway` is the command for a user who means that ensemble.
     static func refuseOtherProject(of folder: EnsembleFolder, than path: String, anyway: Remedy)
-        throws(LauncherError)
+        throws
     {
-        guard let other = folder.specOfOtherProject(than: path), FileStatus(other) != nil else {
+        guard let other = try folder.state.specOfOtherProject(than: path), FileStatus(other) != nil
+        else {
             return
         }
         throw LauncherError(

@@ -33,7 +33,7 @@ struct TLSCommand: ParsableCommand {
                 )
             }
             let found = try ensemble.find()
-            guard CertificateKeeper(found.folder).isNeeded else {
+            guard try CertificateKeeper(found.folder).isNeeded else {
                 throw LauncherError(
                     .misused,
                     "\(found.folder.name) has no CA of its own. Write 'tls: auto' into its spec, then "
@@ -113,17 +113,17 @@ struct TLSCommand: ParsableCommand {
                 }
                 let folder = try options.find().folder
                 let keeper = CertificateKeeper(folder) { Program.note($0) }
-                if finish, try folder.loadAuthority()?.phase == .single {
+                if finish, try folder.state.authority?.phase == .single {
                     Program.note(
                         "No replacement is open, so the CA stays. To begin one: \(run: .tlsReplaceCA)"
                     )
                 }
-                if finish, let record = try folder.loadAuthority(), record.phase != .single,
-                    let spec = try folder.load()
+                if finish, let record = try folder.state.authority, record.phase != .single,
+                    let spec = try folder.state.spec
                 {
                     try nameOldApplications(of: folder)
                     try nameOldClients(
-                        ClientCensus(of: spec, in: folder), newest: record.newest.subject)
+                        ClientCensus(of: spec, in: folder.state), newest: record.newest.subject)
                 }
                 try keeper.replaceAuthority(finishing: finish)
                 try keeper.settle(seconds: wait.timeout)
@@ -161,8 +161,8 @@ struct TLSCommand: ParsableCommand {
         }
 
         private func nameOldApplications(of folder: EnsembleFolder) throws {
-            guard let newest = try folder.loadAuthority()?.newest else { return }
-            let old = CertificateKeeper(folder).issued.filter { !$0.isSigned(by: newest) }.map(
+            guard let newest = try folder.state.authority?.newest else { return }
+            let old = try folder.state.issued.filter { !$0.isSigned(by: newest) }.map(
                 \.name)
             guard let first = old.first else { return }
             let text: Message =
@@ -194,7 +194,7 @@ struct TLSCommand: ParsableCommand {
                 "names": .list(holder.order.hosts.map { .string($0) }),
             ])
         }
-        let issued = CertificateKeeper(folder).issued
+        let issued = try folder.state.issued
         let (applications, certificates) = try applications(of: folder, newest: record.newest)
         let fields = issued.map {
             JSONValue.fields([
@@ -220,9 +220,9 @@ struct TLSCommand: ParsableCommand {
     private static func applications(of folder: EnsembleFolder, newest: CertificateAuthority) throws
         -> ([String], JSONValue)
     {
-        let census = try folder.load().map { ClientCensus(of: $0, in: folder) }
+        let census = try folder.state.spec.map { try ClientCensus(of: $0, in: folder.state) }
         let used = census?.certificates ?? []
-        var all = CertificateKeeper(folder).allIssued.map {
+        var all = try folder.state.allIssued.map {
             (
                 name: $0.name, serial: $0.serial, end: $0.end, isOld: !$0.isSigned(by: newest),
                 isRevoked: $0.isRevoked

@@ -33,11 +33,12 @@ struct TLSRevokeCommand: AsyncParsableCommand {
                     .misused, "add the serial number to the chart's value tls.revoked")
             }
             let found = try options.find()
-            let (census, file) = (ClientCensus(of: found.spec, in: found.folder), try read())
+            let (census, file) = (ClientCensus(of: found.spec, in: found.state), try read())
             let all = try CertificateKeeper(found.folder).revoke(
                 file?.serial ?? certificate, others: file.map { [$0] } ?? census.certificates)
             if !found.isStopped {
-                _ = try await found.folder.changeAccess(to: nil, seconds: wait.timeout)
+                _ = try await ManagedEnsemble(found.folder).changeAccess(
+                    to: nil, seconds: wait.timeout)
             }
             let serials = all.compactMap(\.serial),
                 users = census.users { serials.contains($0.serial) }

@@ -34,9 +34,9 @@ struct CLICommand: AsyncParsableCommand {
             let found = try EnsembleTarget(ofClient: target.ensemble, in: EnsembleHome())
             if case .addresses = found, target.ensemble == nil { return }
             let servers =
-                try (target.isLocal ? found.folder?.load()?.connectString : nil)
+                try (target.isLocal ? found.folder?.state.spec?.connectString : nil)
                 ?? found.connectString(withTLS: Shell.usesTLS(arguments), seconds: target.patience)
-            (words, security) = (["-server", servers] + words, found.security)
+            (words, security) = (["-server", servers] + words, try found.security)
         }
         let code = await Shell.run(
             arguments: words, version: AviaryVersion.serverLine, security: security)

@@ -16,8 +16,8 @@ extension ClientOptions {
         try await Program.run {
             let addresses = try addresses()
             var user = self
-            if credential == nil, let folder = ownFolder, folder.operatorCredential != nil {
-                user.credential = folder.path + "/operator"
+            if credential == nil, let folder = ownFolder, try folder.state.credential != nil {
+                user.credential = folder.credentialPath
             }
             let client = try await user.connect(addresses)
             do {

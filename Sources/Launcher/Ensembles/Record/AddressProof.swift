@@ -13,7 +13,8 @@ package struct AddressProof {
     static let freeBytesMin: Int64 = 64 << 20
     private static let again: Message = "the same again, after you have corrected that or the spec"
 
-    private let folder: EnsembleFolder
+    private let state: EnsembleState
+    private var folder: EnsembleFolder { state.folder }
     private let record: EnsembleSpec
     private let desired: EnsembleSpec
     /// The servers that are up to date.
@@ -24,10 +25,10 @@ package struct AddressProof {
 
     /// `tell` gets a sentence for each check that cannot be made.
     package init(
-        _ folder: EnsembleFolder, from record: EnsembleSpec, to desired: EnsembleSpec,
+        _ state: EnsembleState, from record: EnsembleSpec, to desired: EnsembleSpec,
         serving: Set<Int>, tell: @escaping (Message) -> Void
     ) {
-        (self.folder, self.record, self.desired) = (folder, record, desired)
+        (self.state, self.record, self.desired) = (state, record, desired)
         (self.serving, self.tell) = (serving, tell)
     }
 
@@ -97,7 +98,7 @@ package struct AddressProof {
         guard !new.isEmpty,
             let taken = files.host.taken(server.ports).first(where: { new.contains($0.port) })
         else { return nil }
-        let holder = files.host.isRemote ? nil : folder.holder(of: taken.port)
+        let holder = files.host.isRemote ? nil : EnsembleHome.holder(of: taken.port, beside: folder)
         let place = files.host.isRemote ? " on \(server.host)" : ""
         return Obstacle(
             reason:
@@ -117,7 +118,7 @@ package struct AddressProof {
                 advice: Self.again)
         }
         if let owner = files.configuredIdentity,
-            !(folder.formerIdentities + [folder.identity]).contains(owner)
+            !state.identities.contains(owner)
         {
             return obstacle(
                 files.path, "a server of another ensemble, \(owner), has its files there")
@@ -144,7 +145,7 @@ package struct AddressProof {
     /// Names the owner of data that a new server can neither take over nor put aside.
     private func foreignOwner(of place: IdentityCheck.Place, for server: ServerSpec) -> String? {
         guard place.hasHistory, let owner = place.identity else { return nil }
-        if let other = owner.ensemble, other != folder.identity {
+        if let other = owner.ensemble, other != state.identity {
             return "another ensemble, \(other)"
         }
         if owner.server.number == server.id || owner.removed != nil { return nil }

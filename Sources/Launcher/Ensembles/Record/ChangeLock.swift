@@ -1,102 +1,110 @@
 import Messages
+import ServerHosts
 import SystemCalls
 
 /// The lock that allows one change at a time, on this machine and on the ensemble's hosts.
 ///
 /// Commands that start or stop servers hold it for a moment. So no command starts a server that another
 /// one stops, or deletes files that a change still needs.
-package struct ChangeLock: ~Copyable, Sendable {
+package final class ChangeLock: Sendable {
+    package static let fileName = "change.lock"
     /// The command name of step-by-step changes of members, which hold the lock until they end.
     package static let change = "change"
     /// The same for a change that the supervisor has begun.
     package static let repair = "repair"
 
-    private let local: FolderLock
-    fileprivate let hosts: HostLock
-    /// The folder whose edits the hosts get before the lock ends.
-    private let edited: EnsembleFolder?
+    private let folder: EnsembleFolder
+    private let local: FileLock
+    private let hosts: HostLock
 
-    /// Takes the lock of an existing ensemble for the named command, and brings its folder up to date.
-    package init(
-        _ folder: EnsembleFolder, for subcommand: String = change, file: String = "change.lock"
-    ) throws {
+    /// Takes the lock of an existing ensemble until `release`, and brings its folder up to date.
+    package init(_ folder: EnsembleFolder, for subcommand: String = change, file: String = fileName)
+        throws
+    {
         // An old folder can name hosts that have left.
-        try folder.synchronize()
-        let local = try FolderLock(folder, for: subcommand, file: file)
-        let hosts = try HostLock.waiting(file, of: folder, for: subcommand)
-        try folder.synchronize()
-        self.init(local, hosts, edited: folder)
-    }
-
-    /// Takes the lock under which the record gets its next generation.
-    init(ofRecordIn folder: EnsembleFolder) throws {
-        let local = try FolderLock(folder, for: "status", file: "record.lock")
-        self.init(
-            local, try HostLock.waiting("record.lock", of: folder, for: "status"), edited: nil)
-    }
-
-    private init(_ local: consuming FolderLock, _ hosts: HostLock, edited: EnsembleFolder?) {
-        self.local = local
-        self.hosts = hosts
-        self.edited = edited
-    }
-
-    /// Keeps the lock held at least until this call.
-    borrowing func isHeldUntilHere() {}
-
-    deinit {
-        edited?.shareOrWarn()
-        hosts.release()
-    }
-}
-
-/// A change lock with several owners: the code that edits the desired state, and the code that
-/// carries it out.
-package final class HeldChangeLock: Sendable {
-    private let lock: ChangeLock
-
-    /// Takes the lock.
-    ///
-    /// No other process changes the ensemble's files until it is released.
-    package init(_ folder: EnsembleFolder, for name: String = ChangeLock.change) throws {
-        lock = try ChangeLock(folder, for: name)
+        try SharedRecord(folder).synchronize()
+        self.folder = folder
+        local = try Self.local(file, of: folder, for: subcommand)
+        hosts = try HostLock.waiting(file, of: folder, for: subcommand)
+        do { try SharedRecord(folder).synchronize() } catch {
+            hosts.release()
+            throw error
+        }
     }
 
     /// Throws if the lock has expired, for example while this machine slept.
     package func renew() throws {
-        guard !lock.hosts.renew() else { return }
+        guard try !hosts.renew() else { return }
         throw LauncherError(
             "the hosts have not heard this command for too long, so it has lost its lock. To "
                 ++ "continue: \(run: .apply)")
     }
-}
 
-extension EnsembleFolder {
-    /// Runs `body` while no other process changes the ensemble, or starts or stops its servers.
-    ///
-    /// Other launchers that need the lock meanwhile name `command` in their message.
-    package func exclusively<Result>(
-        for subcommand: String, _ body: () throws -> Result
-    ) throws -> Result {
-        let lock = try ChangeLock(self, for: subcommand)
-        let result = try body()
-        lock.isHeldUntilHere()
-        return result
+    /// Gives the record to the hosts that have come meanwhile, and ends the lock.
+    package func release() {
+        SharedRecord(folder).synchronizeOrWarn()
+        hosts.release()
+        local.release()
     }
 
-    /// Does the same for an ensemble that may not exist yet; deletes its folder if it still does
-    /// not exist afterwards.
-    package func exclusivelyBeginning<Result>(
-        for subcommand: String, _ body: () throws -> Result
+    /// Runs `body` under the lock; other launchers that need it meanwhile name `subcommand`.
+    package static func holding<Result>(
+        _ folder: EnsembleFolder, for subcommand: String, file: String = fileName,
+        _ body: () throws -> Result
     ) throws -> Result {
-        try makeDirectory()
+        let lock = try ChangeLock(folder, for: subcommand, file: file)
+        defer { lock.release() }
+        return try body()
+    }
+
+    /// Does the same for an ensemble that may not exist yet, and leaves no folder if it still does not.
+    package static func beginning<Result>(
+        _ folder: EnsembleFolder, for subcommand: String, _ body: () throws -> Result
+    ) throws -> Result {
+        try folder.store.makeFolder()
         defer {
-            if isGone {
-                try? Files.removeFile(path + "/change.lock")
-                try? Files.removeDirectory(path)
+            if folder.store.isGone {
+                try? Files.removeFile("\(folder.path)/\(fileName)")
+                try? Files.removeDirectory(folder.path)
             }
         }
-        return try exclusively(for: subcommand, body)
+        return try holding(folder, for: subcommand, body)
+    }
+
+    /// Takes a lock among the commands of this machine; it waits for a short command, but not for a change.
+    static func local(_ file: String, of folder: EnsembleFolder, for subcommand: String) throws
+        -> FileLock
+    {
+        let path = "\(folder.path)/\(file)"
+        let end = MonotonicClock.seconds() + 20
+        while true {
+            do {
+                let note = "\(OwnProcess.id) \(subcommand)\n"
+                if let lock = try FileLock(path, note: note, seconds: 0.3) { return lock }
+            } catch {
+                if error == .notFound { throw folder.removal }
+                guard error == .accessDenied else { throw LauncherError("\(path): \(error)") }
+                throw LauncherError(
+                    "ensemble \(folder.name) belongs to another user. Type the same as that "
+                        + "user, or with sudo. To see the user: ls -l \(path)")
+            }
+            let words = (FileLock.holder(of: path) ?? "").split(whereSeparator: \.isWhitespace)
+            if let pid = words.first, words.count == 1 || words[1] == change {
+                throw LauncherError(
+                    "process \(pid) is changing \(folder.name) at this moment. Wait until that is done, "
+                        + "or stop it (it is safe at any moment: kill \(pid))")
+            }
+            guard MonotonicClock.seconds() > end else { continue }
+            if words.last == repair[...] {
+                throw LauncherError(
+                    "the supervisor is replacing a server of \(folder.name). Wait until that is done, or give "
+                        ++ "it up: \(run: .apply, "--abandon")")
+            }
+            let who = words.first.map { "process \($0) is busy with 'aviary \(words[1])'" }
+            throw LauncherError(
+                "\(who ?? "another command has the lock") of \(folder.name). Wait until that is done, or stop it"
+            )
+        }
     }
 }
 
@@ -108,9 +116,8 @@ extension ManagedEnsemble {
     package mutating func exclusively<Result>(
         for subcommand: String, _ body: (inout ManagedEnsemble) throws -> Result
     ) throws -> Result {
-        let folder = folder
-        return try folder.exclusively(for: subcommand) {
-            _ = refresh()
+        try ChangeLock.holding(folder, for: subcommand) {
+            try refresh()
             return try body(&self)
         }
     }

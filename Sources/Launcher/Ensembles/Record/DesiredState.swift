@@ -41,15 +41,14 @@ package struct DesiredState {
     var serving: () -> Set<Int>
 
     /// Reads the desired state from the folder of an ensemble.
-    package init(_ folder: EnsembleFolder) throws {
-        guard let record = try folder.load() else {
-            throw LauncherError(
-                .unreachable, "there is no ensemble \(folder.name); '\(run: .up)' starts one")
-        }
-        let wanted = try folder.loadWanted() ?? record
+    package init(_ folder: EnsembleFolder) throws { try self.init(folder.state) }
+
+    package init(_ state: EnsembleState) throws {
+        let folder = state.folder
+        let record = try state.requireSpec()
+        let wanted = state.wanted ?? record
         self.init(
-            wanted, replacing: record, formerIDs: folder.formerIDs,
-            former: try folder.readFormerServers()
+            wanted, replacing: record, formerIDs: state.formerIDs, former: state.former
         ) { !MachineProbe.isTaken($0) }
         isPortMarked = PortMarks.has
         isFolderFree = { path in
@@ -60,10 +59,10 @@ package struct DesiredState {
         }
         isRunning = { ServerProcess(ServerFolder($0, of: record, in: folder.path)).pid != nil }
         serving = {
-            let status = ManagedEnsemble(checking: record, in: folder).status()
+            let status = ManagedEnsemble(checking: record, in: state).status()
             return Set(status.servers.filter { $0.mode != nil }.map(\.id))
         }
-        removedFolder = folder.path + "/removed"
+        removedFolder = folder.removedPath
     }
 
     init(

@@ -6,7 +6,7 @@ internal import EnsemblePlan
 package import Messages
 internal import ServerCore
 internal import ServerHosts
-package import Storage
+import Storage
 
 /// The name and the random password of the ensemble's operator.
 ///
@@ -21,6 +21,11 @@ package struct OperatorCredential: Equatable, Sendable {
 
     /// Creates a value for an existing credential.
     package init(authentication: String) { self.authentication = authentication }
+
+    init?(file text: String) {
+        authentication = String(text.prefix { !$0.isNewline })
+        guard authentication.contains(":") else { return nil }
+    }
 
     /// Returns a new credential with 192 random bits.
     package static func random() -> OperatorCredential {
@@ -37,24 +42,10 @@ package struct OperatorCredential: Equatable, Sendable {
     }
 }
 
-extension EnsembleFolder {
-    private var credentialPath: String { path + "/operator" }
-
-    /// The operator's credential; nil if the members of the ensemble cannot be changed.
-    package var operatorCredential: OperatorCredential? {
-        LauncherFile.firstLine(credentialPath).map { OperatorCredential(authentication: $0) }
-    }
-
+extension EnsembleState {
     /// Whether the credential's file was deleted, so that the members cannot be changed.
-    package var isCredentialLost: Bool { operatorCredential == nil && identity != nil && !isGone }
+    package var isCredentialLost: Bool { credential == nil && identity != nil && spec != nil }
 
     /// The command that replaces a lost credential.
     package var credentialRemedy: Remedy { Remedy(.apply, ["--ensemble", name]) }
-
-    /// Creates the credential if there is none; only the owner can read its file.
-    package func makeOperatorCredential() throws(StorageError) {
-        guard operatorCredential == nil else { return }
-        let made = newCredential ?? OperatorCredential.random()
-        try LauncherFile.write(made.authentication + "\n", to: credentialPath)
-    }
 }

@@ -24,7 +24,8 @@ package final class VerifiedSession {
         guard let folder = access.folder, !isKnown else { return client }
         try await client.waitUntilConnected(patience: timeout)
         let server = client.current.server
-        guard let server, OwnAddresses(folder).isOwn(server), client.current.server == server else {
+        guard let server, try addresses(of: folder).isOwn(server), client.current.server == server
+        else {
             await close()
             throw ZooKeeperError(.connectionLoss, "another ensemble serves at this address")
         }
@@ -32,12 +33,18 @@ package final class VerifiedSession {
         return client
     }
 
+    private func addresses(of folder: EnsembleFolder) throws(ZooKeeperError) -> OwnAddresses {
+        do { return OwnAddresses(try folder.state) } catch {
+            throw ZooKeeperError(.connectionLoss, "\(error)")
+        }
+    }
+
     private func begun() async throws(ZooKeeperError) -> ZooKeeperClient {
         if let client, [.connected, .connecting].contains(client.current.state) { return client }
         await close()
         var chosen = access.addresses
         if let folder = access.folder {
-            chosen.servers = OwnAddresses(folder).withoutForeign(chosen.servers)
+            chosen.servers = try addresses(of: folder).withoutForeign(chosen.servers)
         }
         guard !chosen.servers.isEmpty else { throw ZooKeeperError(.connectionLoss) }
         let client = try access.security.client(chosen)
@@ -69,6 +76,6 @@ package struct EnsembleAccess: Sendable {
         _ addresses: ConnectString, _ credential: OperatorCredential?, of folder: EnsembleFolder?
     ) {
         (self.addresses, self.credential, self.folder) = (addresses, credential, folder)
-        security = folder?.security ?? .ofEnvironment
+        security = folder.map(ClientSecurity.launcher) ?? .ofEnvironment
     }
 }

@@ -17,9 +17,10 @@ package struct AddressChange {
 
     /// Takes `host` and `listen` from a spec; nil for containers, and for a new ensemble.
     package init?(of folder: EnsembleFolder, to wanted: EnsembleSpec) throws {
-        guard let known = try folder.load(), known.runtime != .docker else { return nil }
-        old = ManagedEnsemble(checking: known, in: folder)
-        new = ManagedEnsemble(checking: known.located(like: folder.meaning(of: wanted)), in: folder)
+        let state = try folder.state
+        guard let known = state.spec, known.runtime != .docker else { return nil }
+        old = ManagedEnsemble(checking: known, in: state)
+        new = ManagedEnsemble(checking: known.located(like: state.meaning(of: wanted)), in: state)
     }
 
     private var moves: [(old: ServerFolder, new: ServerFolder)] {
@@ -30,7 +31,7 @@ package struct AddressChange {
     }
 
     private func hasDisk(_ files: ServerFolder) -> Bool {
-        files.state == .member && files.configuredIdentity == new.folder.identity
+        files.state == .member && files.configuredIdentity == new.state.identity
             && !files.hasNoData
     }
 
@@ -44,7 +45,7 @@ package struct AddressChange {
     ///
     /// Such a change concerns neither disks nor votes, so a start makes it by itself.
     package var replacedListenAddress: String? {
-        guard let lost = old.folder.lostAddress, !keepsLostAddress,
+        guard let lost = old.state.lostAddress, !keepsLostAddress,
             moves.allSatisfy({ $0.old.server.host == $0.new.server.host }),
             new.servers.allSatisfy(hasDisk), !isServing
         else { return nil }
@@ -85,10 +86,10 @@ package struct AddressChange {
         // A host starts its server at boot, also with another address.
         try new.stop()
         for files in new.servers { try files.writeAddresses(of: members) }
-        if let wanted = try new.folder.loadWanted() {
-            try new.folder.saveWanted(wanted.located(like: new.spec))
+        try new.folder.store.update {
+            $0.spec = new.spec
+            $0.wanted = $0.wanted?.located(like: new.spec)
         }
-        try new.folder.save(new.spec)
     }
 
     /// Refuses a copy: the original can have later writes, and could start too.

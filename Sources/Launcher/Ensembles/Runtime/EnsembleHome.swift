@@ -3,7 +3,7 @@
 internal import Configuration
 import Formats
 package import Messages
-internal import ServerHosts
+package import ServerHosts
 internal import Storage
 import SystemCalls
 
@@ -37,11 +37,23 @@ package struct EnsembleHome: Sendable {
     package var names: [String] {
         let fileSystem = POSIXFileSystem()
         let all = (try? fileSystem.list(path)) ?? []
-        return all.filter { (try? fileSystem.exists("\(path)/\($0)/launcher")) ?? false }.sorted()
+        return all.filter { (try? folder($0).store.exists()) ?? false }.sorted()
     }
 
     /// Returns the folder of an ensemble, which may not exist yet.
     package func folder(_ name: String) -> EnsembleFolder { EnsembleFolder(name, home: path) }
+
+    /// Returns the server that listens on a port, of another ensemble beside this one.
+    package static func holder(of port: Int, beside own: EnsembleFolder) -> PortHolder? {
+        let home = EnsembleHome(own.home)
+        for other in home.names where other != own.name {
+            let found = (try? home.folder(other).state)?.serverFolders.first {
+                $0.server.ports.all.contains(port) && ServerProcess($0).pid != nil
+            }
+            if let found { return PortHolder(server: found.server.id, of: other) }
+        }
+        return nil
+    }
 
     // This name is free: names of ensembles never begin with a dot.
     private var currentPath: String { path + "/.current" }
@@ -104,8 +116,7 @@ package struct EnsembleHome: Sendable {
         let fileSystem = POSIXFileSystem()
         let closed = ((try? fileSystem.list(path)) ?? []).filter { each in
             guard name == nil || name == each else { return false }
-            do throws(StorageError) { _ = try fileSystem.exists("\(path)/\(each)/launcher") } catch
-            {
+            do throws(StorageError) { _ = try folder(each).store.exists() } catch {
                 return error.code == .permission
             }
             return false

@@ -28,11 +28,10 @@ package struct LostAddress {
     }
 }
 
-extension EnsembleFolder {
+extension EnsembleState {
     /// The client address that a server of this machine has lost; nil if all have theirs.
     package var lostAddress: LostAddress? {
-        guard let spec = try? load() else { return nil }
-        return ServerFolder.all(of: spec, in: path).lazy.compactMap(\.lostAddress).first
+        serverFolders.lazy.compactMap(\.lostAddress).first
             .map { LostAddress(address: $0, ensemble: name) }
     }
 }

@@ -98,11 +98,11 @@ extension ManagedEnsemble {
                         "servers \(other.id) and \(server.id) both have port \(port). On one machine, "
                             + "each server needs ports of its own, also at another address")
                 }
-                let holder = folder.holder(of: port).map {
+                let holder = EnsembleHome.holder(of: port, beside: folder).map {
                     "\($0.name): '\($0.remedy)' stops it" as Message
                 }
                 // A start never changes the addresses of members.
-                let apply: Message = folder.hasBegun ? " and type \(run: .apply, "SPEC")" : ""
+                let apply: Message = state.hasBegun ? " and type \(run: .apply, "SPEC")" : ""
                 let other: Message =
                     "another program: 'ss -tanp sport = :\(port)' shows it. Stop it, or choose another "
                     ++ "port in the spec (servers, ports, \(name))\(apply). (After a connection has ended, its "

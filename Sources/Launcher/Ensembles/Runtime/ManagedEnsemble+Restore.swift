@@ -7,37 +7,15 @@ internal import ServerHosts
 import Specs
 package import Storage
 
-extension EnsembleFolder {
-    fileprivate var restorePath: String { path + "/restoring" }
-
-    private var copiesPath: String { path + "/copies" }
-
-    /// Notes that new histories are written beside those of the servers.
-    ///
-    /// If that is interrupted, the next start deletes them: they take as much room as the data.
-    package func noteCopies() throws(StorageError) { try LauncherFile.write("", to: copiesPath) }
-
-    /// Notes that no new history is beside that of a server any more.
-    package func forgetCopies() throws(StorageError) {
-        if hasCopies { try POSIXFileSystem().remove(copiesPath) }
-    }
-
-    fileprivate var hasCopies: Bool { (try? POSIXFileSystem().exists(copiesPath)) ?? false }
-
-    /// Whether a restore was interrupted after it had begun to replace the data of the servers.
-    package var hasOpenRestore: Bool { (try? POSIXFileSystem().exists(restorePath)) ?? true }
-
+extension ManagedEnsemble {
     /// What to tell the user before a command completes an interrupted restore; nil if there is none.
     package var openRestoreNote: Message? {
-        hasOpenRestore ? "a restore of \(name) was interrupted; it is completed now" : nil
+        state.hasOpenRestore
+            ? "a restore of \(folder.name) was interrupted; it is completed now" : nil
     }
-}
 
-extension ManagedEnsemble {
     private func restoreSteps(_ chosen: [ServerFolder]) -> RestoreSteps {
-        RestoreSteps(
-            switches: chosen.map { HistorySwitch(.restore, of: $0) }, markPath: folder.restorePath,
-            launcherFiles: POSIXFileSystem())
+        RestoreSteps(switches: chosen.map { HistorySwitch(.restore, of: $0) }, store: folder.store)
     }
 
     /// Gives all servers the history that `write` writes.
@@ -49,21 +27,21 @@ extension ManagedEnsemble {
         _ write: (DataDirectories, any FileSystem) throws -> Void
     ) throws {
         let whole = restoreSteps(servers)
-        try folder.noteCopies()
+        try folder.store.update { $0.hasCopies = true }
         for server in servers { try server.setOwner() }
         try HistorySwitch.prepare(whole.switches, write)
         try whole.begin(keepingFormerAs: name)
-        folder.share()
         try whole.complete()
         try whole.end()
-        try folder.forgetCopies()
+        try folder.store.update { $0.hasCopies = false }
     }
 
     /// Makes sure that no server starts with a history that the others have left.
     func settleHistory() throws {
-        try folder.requireRecovered()
+        try folder.state.requireRecovered()
         try completeRestore()
-        if folder.hasCopies, !folder.hasOpenRestore { try removeCopies() }
+        let now = try folder.state
+        if now.hasCopies, !now.hasOpenRestore { try removeCopies() }
     }
 
     /// Deletes what an interrupted restore or recovery has written before it replaced any data.
@@ -80,7 +58,7 @@ extension ManagedEnsemble {
             try FileTree.removeIfThere(
                 "\(folder.path)/\(name)/data/recovering", of: POSIXFileSystem())
         }
-        if reachable.count == servers.count { try folder.forgetCopies() }
+        if reachable.count == servers.count { try folder.store.update { $0.hasCopies = false } }
     }
 
     /// Completes an interrupted restore, so that no server starts with the former data.
@@ -88,7 +66,7 @@ extension ManagedEnsemble {
     /// Does nothing if there is none. Servers on hosts that cannot be reached get their data before
     /// their own start.
     package func completeRestore() throws {
-        guard folder.hasOpenRestore else { return }
+        guard try folder.state.hasOpenRestore else { return }
         servers.connect()
         let reachable = servers.filter { $0.host.problem == nil }
         let left = restoreSteps(reachable)
@@ -105,7 +83,7 @@ extension ManagedEnsemble {
 
     /// Forgets an interrupted restore, because all servers have got other data since then.
     package func forgetRestore() throws {
-        if folder.hasOpenRestore { try restoreSteps(servers).end() }
+        if try folder.state.hasOpenRestore { try restoreSteps(servers).end() }
     }
 }
 
@@ -124,7 +102,7 @@ extension ManagedEnsemble {
 ///    reached.
 struct RestoreSteps {
     /// What the mark says.
-    private struct Mark {
+    struct Mark: Equatable {
         /// The name under which the former history stays in each directory.
         var formerName: String
         /// The ids of the servers that do not have the new history yet.
@@ -145,7 +123,9 @@ struct RestoreSteps {
 
         init?(_ text: String) {
             let words = text.split { $0 == " " || $0.isNewline }
-            guard let name = words.first, !name.contains("/") else { return nil }
+            guard text.hasSuffix("\n"), let name = words.first, !name.contains("/") else {
+                return nil
+            }
             let epoch = words.first { $0.hasPrefix("epoch=") }.flatMap { Int32($0.dropFirst(6)) }
             self.init(
                 String(name), Set(words.dropFirst().compactMap { Int($0) }),
@@ -154,22 +134,14 @@ struct RestoreSteps {
     }
 
     let switches: [HistorySwitch]
-    /// The path of the mark.
-    let markPath: String
-    /// The file system of the launcher.
-    let launcherFiles: any FileSystem
-
-    /// Whether a switch was begun and is not complete.
-    var isOpen: Bool {
-        get throws(StorageError) { try launcherFiles.exists(markPath) }
-    }
+    let store: StateStore
 
     /// Decides that all servers get the new history.
-    func begin(keepingFormerAs name: String) throws(StorageError) {
+    func begin(keepingFormerAs name: String) throws {
         let epoch = switches.first.flatMap { $0.epoch(staged: true) }
         let mark = Mark(name, Set(switches.map(\.server)), epoch)
-        do throws(StorageError) {
-            try LauncherFile.write(mark.text, to: markPath, in: launcherFiles)
+        do {
+            try store.update { $0.restore = mark }
         } catch {
             // The mark may be there nevertheless. Then it needs the new history.
             if (try? forget()) != nil { abandon() }
@@ -180,8 +152,8 @@ struct RestoreSteps {
     /// Gives the servers the new history, as far as they do not have it.
     ///
     /// Does nothing if no switch is open. If a server is not among `switches`, `end` must not follow.
-    func complete() throws(StorageError) {
-        guard var mark = try readMark() else { return }
+    func complete() throws {
+        guard var mark = try store.read().restore else { return }
         let left = switches.filter { mark.servers.contains($0.server) }
         let epoch = epoch(of: mark)
         let waiting = left.filter { !$0.hasJoined(epoch) }
@@ -189,18 +161,14 @@ struct RestoreSteps {
         for each in waiting { try each.takeNew() }
         // Whatever happens to their data from now on, it is no part of this switch.
         mark.servers.subtract(left.map(\.server))
-        if mark.servers.isEmpty {
-            try forget()
-        } else if !left.isEmpty {
-            try LauncherFile.write(mark.text, to: markPath, in: launcherFiles)
-        }
+        try store.update { $0.restore = mark.servers.isEmpty ? nil : mark }
         for each in left { each.abandon() }
     }
 
     /// The servers that have their former history, although the new one is ready.
     var waiting: [Int] {
-        get throws(StorageError) {
-            guard let mark = try readMark() else { return [] }
+        get throws {
+            guard let mark = try store.read().restore else { return [] }
             let epoch = epoch(of: mark)
             var found: [Int] = []
             for each in switches
@@ -218,30 +186,14 @@ struct RestoreSteps {
             ?? switches.filter { $0.hasPutAway(mark.formerName) }.compactMap { $0.epoch() }.min()
     }
 
-    /// Reads the mark; nil if no switch is open.
-    private func readMark() throws(StorageError) -> Mark? {
-        guard let bytes = try AtomicFile.read(markPath, in: launcherFiles) else { return nil }
-        guard let mark = Mark(String(decoding: bytes, as: UTF8.self)) else {
-            throw StorageError(
-                .damaged, "does not say which restore was interrupted", path: markPath,
-                advice: "type the restore again")
-        }
-        return mark
-    }
-
     /// Ends a switch after all servers have the new history.
-    func end() throws(StorageError) {
+    func end() throws {
         try forget()
         abandon()
     }
 
     /// Deletes the mark.
-    private func forget() throws(StorageError) {
-        guard try isOpen else { return }
-        try launcherFiles.remove(markPath)
-        let folder = markPath.split(separator: "/").dropLast().reduce("") { $0 + "/" + $1 }
-        try launcherFiles.syncDirectory(folder)
-    }
+    private func forget() throws { try store.update { $0.restore = nil } }
 
     /// Removes what `prepare` has written, and what is left of its folders.
     private func abandon() {

@@ -2,7 +2,7 @@
 // run.
 
 import EnsemblePlan
-package import Messages
+import Messages
 internal import ServerHosts
 import Specs
 internal import Storage
@@ -12,28 +12,21 @@ extension ManagedEnsemble {
     /// Stops servers cleanly, and kills those that have not ended after ten seconds.
     ///
     /// A mark tells supervisors that the servers must stay stopped, unless they are only
-    /// `restarting`. While the servers end, `goesOn` is called with the number of those that still
+    /// `restarting`; with `purging`, they can do without it. While the servers end, `goesOn` is called with the number of those that still
     /// run. If it returns false, they are left to end by themselves.
     ///
     /// - Returns: The ids of the servers that ran and have ended.
     /// - Throws: An error that names the servers that still run, or may still run.
     @discardableResult
     package func stop(
-        _ ids: [Int]? = nil, restarting: Bool = false, while goesOn: (Int) -> Bool = { _ in true }
-    ) throws(LauncherError) -> [Int] {
+        _ ids: [Int]? = nil, restarting: Bool = false, purging: Bool = false,
+        while goesOn: (Int) -> Bool = { _ in true }
+    ) throws -> [Int] {
         let chosen = servers.filter { ids?.contains($0.server.id) ?? true }
-        for server in chosen where !restarting { folder.setHold(.stopped, server.server.id) }
         chosen.connect()
         for server in chosen { try ServerProcess(server).signal(.probe) }
-        for server in chosen where !restarting {
-            if ids == nil, folder.hasBegun {
-                // A new disk has no folder for the mark yet, and a restore needs stopped servers.
-                try? LauncherFile.makeDirectory(server.ensemblePath, in: server.fileSystem)
-                try? server.fileSystem.makeDirectory(server.path)
-            }
-            try? LauncherFile.write("", to: server.stoppedPath, in: server.fileSystem)
-            server.host.keepStopped(server)
-        }
+        // A full disk must not keep the servers running, so its error comes last.
+        let marking = Result { if !restarting { try markStopped(chosen, areAll: ids == nil) } }
         let running = chosen.map(ServerProcess.init).filter { $0.pid != nil }
         for process in running {
             try process.signal(.resume)
@@ -55,7 +48,30 @@ extension ManagedEnsemble {
         }
         ProcessEnding.reap()
         try requireStopped(chosen)
+        if !purging { try marking.get() }
         return running.map(\.id)
+    }
+
+    /// Throws if a supervisor would start one of these servers, because neither the state nor its host has a mark.
+    private func markStopped(_ chosen: [ServerFolder], areAll: Bool) throws {
+        let unmarked = chosen.filter { server in
+            if areAll, state.hasBegun {
+                // A new disk has no folder for the mark yet, and a restore needs stopped servers.
+                try? LauncherFile.makeDirectory(server.ensemblePath, in: server.fileSystem)
+                try? server.fileSystem.makeDirectory(server.path)
+            }
+            defer { server.host.keepStopped(server) }
+            return (try? LauncherFile.write("", to: server.stoppedPath, in: server.fileSystem))
+                == nil
+        }
+        do {
+            try folder.store.update { for each in chosen { $0.holds[each.server.id] = .stopped } }
+        } catch {
+            guard let id = unmarked.first?.server.id else { return }
+            throw LauncherError(
+                "server \(id) is stopped, but a supervisor would start it again: "
+                    ++ LauncherError(describing: error).message)
+        }
     }
 
     /// Throws if any of these servers runs, or if its host does not answer.
@@ -88,22 +104,18 @@ extension ManagedEnsemble {
         // A running server still needs its files.
         try requireStopped(servers)
         var left: [String] = []
-        for server in servers { left += try server.purgeDirectories(of: folder.identity) }
+        for server in servers { left += try server.purgeDirectories(of: state.identity) }
         for server in servers where server.ensemblePath != folder.path {
             try (server.fileSystem as? any TreeRemover)?.removeTree(server.ensemblePath)
         }
         let hosts = Set(spec.servers.map(\.host))
-        var formers: [ServerSpec] = []
-        do { formers = try folder.readFormerServers() } catch {
-            left.append("Former servers may still have data. Their list cannot be read: \(error)")
-        }
-        for former in formers where spec.runtime == .ssh && !hosts.contains(former.host) {
+        for former in state.former where spec.runtime == .ssh && !hosts.contains(former.host) {
             let path = ServerFolder(former, of: spec, in: folder.path).ensemblePath
             left.append(
                 "The former host \(former.host) may still have data of server \(former.id) in \(path)"
             )
         }
-        try folder.purge()
+        try folder.store.purge()
         return left
     }
 
@@ -114,9 +126,7 @@ extension ManagedEnsemble {
                 .filter { (try? POSIXFileSystem().exists($0 + "/version-2")) ?? false }
         }
         let own = withData(spec.servers)
-        // `purge` reports a list that cannot be read.
-        let formers = (try? folder.readFormerServers()) ?? []
-        return (own, withData(formers).filter { !own.contains($0) })
+        return (own, withData(state.former).filter { !own.contains($0) })
     }
 
     /// Removes an ensemble whose first start has failed, so that it is not listed.
@@ -129,9 +139,9 @@ extension ManagedEnsemble {
                 (try? fileSystem.exists($0 + "/version-2")) ?? true
             }
         }
-        guard !folder.isGone, (try? stop()) != nil, !hasData else { return }
+        guard !folder.store.isGone, (try? stop()) != nil, !hasData else { return }
         dismantle()
-        try? folder.purge()
+        try? folder.store.purge()
     }
 
     /// Returns the reasons why hosts cannot be reached, one line each.
@@ -190,7 +200,7 @@ extension ServerFolder {
                 try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
             }
             let own = ["myid", "initialize", DataIdentity.fileName] + ClientRecordFile.names
-            for name in own + [BackupReport.noteName, EnsembleFolder.heartbeatName] {
+            for name in own + [BackupReport.noteName, ManagedEnsemble.heartbeatName] {
                 try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
             }
         }

@@ -9,8 +9,9 @@ import SystemCalls
 
 /// An ensemble whose servers the launcher runs.
 package struct ManagedEnsemble {
-    /// The folder of the ensemble.
-    package let folder: EnsembleFolder
+    /// The state when this value has last read it; `refresh` reads it again.
+    package var state: EnsembleState
+    package var folder: EnsembleFolder { state.folder }
     /// The spec of the ensemble.
     package var spec: EnsembleSpec
     package let binary: String
@@ -25,17 +26,18 @@ package struct ManagedEnsemble {
     ///
     /// This never changes the members: a spec with other servers than the ensemble is refused.
     package init(_ spec: EnsembleSpec, in folder: EnsembleFolder, binary: String) throws {
-        self.folder = folder
+        let state = try folder.state
+        self.state = state
         self.binary = binary
         self.spec = spec
-        guard let known = try folder.load() else { return }
+        guard let known = state.spec else { return }
         guard spec.runtime == known.runtime else {
             throw LauncherError(
                 "ensemble \(folder.name) has runtime \(known.runtime), but the spec has "
                     + "\(spec.runtime). The runtime of an ensemble cannot be changed. Give the "
                     + "spec another name ('ensemble: NAME', or --ensemble NAME)")
         }
-        let named = folder.meaning(of: spec, known)
+        let named = state.meaning(of: spec, known)
         guard named.servers.map(\.id) == known.servers.map(\.id) else {
             throw LauncherError(
                 "ensemble \(folder.name) has the servers \(known.servers.idText), and the "
@@ -45,25 +47,32 @@ package struct ManagedEnsemble {
                     ++ "NAME', or --ensemble NAME)")
         }
         let resumption = try Resumption(named, known) {
-            ManagedEnsemble.find(known.reached(like: named), in: folder)
+            ManagedEnsemble.find(known.reached(like: named), in: state)
         }
         self.spec = resumption.spec
         self.resumption = resumption
     }
 
     /// Creates the ensemble of `spec` for a check, without a comparison with its record.
-    package init(checking spec: EnsembleSpec, in folder: EnsembleFolder) {
-        self.folder = folder
+    package init(checking spec: EnsembleSpec, in state: EnsembleState) {
+        self.state = state
         self.binary = ""
         self.spec = spec
     }
 
-    private static func find(_ known: EnsembleSpec, in folder: EnsembleFolder) -> Resumption.Found {
+    /// Reads an existing ensemble, for work that starts no server.
+    package init(_ folder: EnsembleFolder) throws {
+        let state = try folder.state
+        self.init(checking: try state.requireSpec(), in: state)
+    }
+
+    private static func find(_ known: EnsembleSpec, in state: EnsembleState) -> Resumption.Found {
+        let folder = state.folder
         let servers = ServerFolder.all(of: known, in: folder.path)
         servers.connect()
         return Resumption.Found(
             isAnyRunning: servers.contains { ServerProcess($0).pid != nil },
-            hasMembers: folder.hasBegun
+            hasMembers: state.hasBegun
                 || servers.contains {
                     ((try? $0.membersOfServer(in: $0.fileSystem)) ?? nil) != nil
                 },
@@ -81,7 +90,7 @@ package struct ManagedEnsemble {
 
     /// The servers of the ensemble.
     package var servers: [ServerFolder] {
-        let given = folder.given(of: spec)
+        let given = state.given(of: spec)
         return spec.servers.map {
             ServerFolder($0, of: spec, in: folder.path, given: given)
         }
@@ -90,17 +99,30 @@ package struct ManagedEnsemble {
     /// Whether another command changes the members or restarts them one by one; that command takes care
     /// of them.
     package var isChanging: Bool {
-        isChangingHere || HostLock.holder(of: "change.lock", in: folder) != nil
+        isChangingHere
+            || HostLock.holder(of: ChangeLock.fileName, on: RecordHost.all(of: spec, in: folder))
+                != nil
     }
 
     /// The same for the commands of this machine; no host can delay the answer.
-    package var isChangingHere: Bool { FolderLock.isHeld(folder) }
+    package var isChangingHere: Bool {
+        FileLock.holder(of: "\(folder.path)/\(ChangeLock.fileName)") != nil
+    }
 
-    /// Reads the spec that a change has saved; returns whether it is different.
-    package mutating func refresh() -> Bool {
-        guard let known = (try? folder.load()) ?? nil, known != spec else { return false }
-        spec = known
-        return true
+    /// Whether a change on record has steps left.
+    package var hasOpenChange: Bool {
+        guard let wanted = state.wanted else { return false }
+        return state.spec != wanted || wanted.runtime == .ssh
+            || state.serverFolders.contains { server in
+                ((try? server.fileSystem.exists(server.joiningPath)) ?? false)
+                    || ServerProcess(server).pid != nil && server.startedStage != wanted.tlsStage
+            }
+    }
+
+    /// Reads the state again, with the spec that a change has saved.
+    package mutating func refresh() throws {
+        state = try folder.state
+        spec = state.spec ?? spec
     }
 
     /// Asks the servers for their present state.
@@ -109,11 +131,9 @@ package struct ManagedEnsemble {
         let now = MonotonicClock.seconds()
         var status = EnsembleStatus(
             name: folder.name, servers: ServerStatus.ask(servers), time: now)
-        if spec.backup != nil, folder.supervisorElsewhere == nil {
-            status.backup = folder.backupReport
-        }
+        status.backup = backupReport
         // During a restore, a server can be without data for a moment.
-        if status.leader == nil, folder.hasBegun, !folder.hasOpenRestore {
+        if status.leader == nil, state.hasBegun, !state.hasOpenRestore {
             status.withoutData = zip(servers, status.servers)
                 .filter { $1.mode == nil && $1.problem == nil && $0.hasNoData }.map(\.1.id)
         }
@@ -128,7 +148,7 @@ package struct ManagedEnsemble {
     /// - Returns: The ids of the servers that did not run before.
     @discardableResult
     package mutating func start() throws -> [Int] {
-        let isNew = try folder.load() == nil
+        let isNew = try folder.state.spec == nil
         do { return try startStopped(isNew: isNew) } catch {
             if isNew, spec.runtime != .ssh { forgetBeginning() }
             throw error
@@ -154,20 +174,15 @@ package struct ManagedEnsemble {
                 place, mayMove: isNew && !server.arePortsChosen,
                 client: clients.removeValue(forKey: place))
         }
-        try carryIntoOpenChange()
-        try folder.save(spec)
-        for server in spec.servers where folder.hold(of: server.id) == .stopped {
-            folder.setHold(nil, server.id)
-        }
-        folder.forgetRemovedBackup()
-        // Running servers do not know a new credential, so create one only if all servers start.
-        if sockets.count == spec.servers.count {
-            try folder.makeOperatorCredential()
-            try folder.makeIdentity()
-        }
         // A host that cannot be reached may have a history, but not if no server was ever started.
-        let isNewHistory = isNew ? true : (try? !hasBegun()) ?? false
-        if !isNewHistory { try folder.markBegun() }
+        let isNewHistory = isNew && !state.hasBegun ? true : (try? !hasBegun()) ?? false
+        // Running servers do not know a new credential, so create one only if all servers start.
+        let startsAll = sockets.count == spec.servers.count && (isNew || unreachable().isEmpty)
+        state = try folder.store.update {
+            $0.begin(spec, startsAll: startsAll)
+            if !isNewHistory { $0.hasBegun = true }
+        }
+        forgetRemovedBackup()
         // A host that cannot be reached does not prevent the start of servers on other hosts.
         var failures: [String] = []
         var written: [ServerFolder] = []
@@ -199,34 +214,27 @@ package struct ManagedEnsemble {
         return started
     }
 
-    /// Lets an interrupted change keep the TLS and the supervision that this start adopts.
-    private func carryIntoOpenChange() throws {
-        guard let known = try folder.load(), let wanted = try? folder.loadWanted() else { return }
-        var kept = known.supervised(like: spec) == known ? wanted : wanted.supervised(like: spec)
-        if spec.tls != known.tls { kept = kept.adoptingSettings(of: spec) }
-        if kept != wanted { try folder.saveWanted(kept) }
-    }
-
     /// Whether the ensemble ever had a leader.
     ///
     /// The first leader gives the configuration its version, and the zoo.cfg of every server names
     /// it. That remains even if the data was in another place and is gone.
     package func hasBegun() throws(StorageError) -> Bool {
-        if folder.hasBegun { return true }
+        if state.hasBegun { return true }
         for server in servers where try server.membersOfServer(in: server.fileSystem) != nil {
             return true
         }
         return false
     }
 
+    private var missingImage: String? {
+        guard spec.runtime == .docker, spec.image == nil else { return nil }
+        return "runtime: docker needs an image. Write 'docker: {image: aviary}' into the spec"
+    }
+
     /// Checks that all binaries or images are available, before any server starts.
     func require() throws(LauncherError) {
         var known: Set<String> = []
-        if spec.runtime == .docker, spec.image == nil {
-            throw LauncherError(
-                .wrong,
-                "runtime: docker needs an image. Write 'docker: {image: aviary}' into the spec")
-        }
+        if let missingImage { throw LauncherError(.wrong, missingImage) }
         for server in servers {
             let source = server.server.binary ?? spec.image ?? binary
             if known.insert(source).inserted { try server.host.require(source) }
@@ -242,10 +250,8 @@ package struct ManagedEnsemble {
         if spec.runtime == .ssh { return servers.hostObstacles }
         var found: [String] = []
         func note(_ text: String) { if !found.contains(text) { found.append(text) } }
-        if spec.runtime == .docker, spec.image == nil {
-            note("runtime: docker needs an image. Write 'docker: {image: aviary}' into the spec")
-        }
-        let isNew = ((try? folder.load()) ?? nil) == nil
+        if let missingImage { note(missingImage) }
+        let isNew = state.spec == nil
         for (place, server) in servers.enumerated() {
             guard ServerProcess(server).pid == nil else { continue }
             if let problem = server.host.problem {
@@ -283,9 +289,9 @@ package struct ManagedEnsemble {
         }
         // The ensemble may have been removed: in an empty folder, the server would begin a new
         // history.
-        guard !folder.isGone else { throw folder.removal }
+        guard !folder.store.isGone else { throw folder.removal }
+        state = try folder.store.update { $0.holds[id] = nil }
         let server = servers[place]
-        folder.setHold(nil, id)
         guard try server.host.look(server) == nil else { return false }
         try settleHistory()
         let sockets = try reserve(place, mayMove: false, isRestart: server.state == .member)
@@ -317,8 +323,8 @@ package struct ManagedEnsemble {
         _ server: ServerFolder, _ sockets: [(name: String, socket: PortReservation)]
     ) throws {
         try CertificateKeeper(folder).prepare(server)
-        try? server.fileSystem.remove(server.stoppedPath)
-        folder.setHold(nil, server.server.id)
+        if server.isStoppedOnPurpose { try server.fileSystem.remove(server.stoppedPath) }
+        try folder.store.update { $0.holds[server.server.id] = nil }
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)
@@ -341,7 +347,8 @@ package struct ManagedEnsemble {
         while true {
             let status = status()
             if isMet(status) {
-                if status.leader != nil { try? folder.markBegun() }
+                // If this fails, the servers' files still show that they have begun.
+                if status.leader != nil { _ = try? folder.store.update { $0.hasBegun = true } }
                 return (true, status)
             }
             let passed = MonotonicClock.seconds() - begun

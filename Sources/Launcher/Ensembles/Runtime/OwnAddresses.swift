@@ -12,10 +12,8 @@ struct OwnAddresses {
     private let servers: [AskedServer]
 
     /// Reads the servers of the record, and those of a change in progress.
-    init(_ folder: EnsembleFolder) {
-        let specs = [try? folder.load(), try? folder.loadWanted()].compactMap { $0 ?? nil }
-        let folders = specs.flatMap { ServerFolder.all(of: $0, in: folder.path) }
-        self.init(folders)
+    init(_ state: EnsembleState) {
+        self.init(state.specs.flatMap { ServerFolder.all(of: $0, in: state.folder.path) })
     }
 
     init(_ folders: [ServerFolder]) {
@@ -67,7 +65,7 @@ struct OwnAddresses {
     }
 }
 
-extension EnsembleFolder {
+extension ManagedEnsemble {
     /// Returns the client addresses of the running servers as `host:port`.
     package func runningAddresses() throws -> [String] {
         try runningPlaces().map { ProbeAddress(host: $0.host, port: $0.port).text }
@@ -77,8 +75,7 @@ extension EnsembleFolder {
     ///
     /// - Throws: An error if a host does not answer, so that the addresses are unknown.
     package func runningPlaces() throws -> [(host: String, port: Int)] {
-        guard let spec = try load() else { throw removal }
-        let servers = ServerFolder.all(of: spec, in: path)
+        let servers = ServerFolder.all(of: spec, in: folder.path)
         let running = OwnAddresses(servers).running
         if running.isEmpty, let problem = servers.compactMap(\.host.problem).first {
             throw LauncherError(.unreachable, problem)

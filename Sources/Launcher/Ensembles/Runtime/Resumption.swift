@@ -31,24 +31,6 @@ package struct Resumption: Equatable, Sendable {
         var hasFiles: (EnsembleSpec) -> Bool = { _ in false }
     }
 
-    /// Continues an ensemble, recorded as `known`, with a spec that may be older.
-    ///
-    /// The existing servers start, even if the spec names others: only `apply` changes the members.
-    /// The ids of former members stand for the servers in their places.
-    /// former members stand for the servers in their places.
-    init(
-        _ wanted: EnsembleSpec, _ known: EnsembleSpec, in folder: EnsembleFolder,
-        _ find: (EnsembleSpec) -> Found
-    ) throws(LauncherError) {
-        let meant = folder.meaning(of: wanted)
-        var present = meant
-        present.servers = known.servers.map { server in
-            meant.servers.first { $0.id == server.id } ?? server
-        }
-        try self.init(present, known) { find(present) }
-        left += SpecDifference.between(known, meant).filter { $0.kind == .member }
-    }
-
     /// Continues the ensemble `known` with the spec `wanted`, which has the same servers.
     init(_ wanted: EnsembleSpec, _ known: EnsembleSpec, _ find: () -> Found)
         throws(LauncherError)

@@ -8,16 +8,10 @@ package import Specs
 internal import Storage
 import SystemCalls
 
-extension EnsembleFolder {
-    private var specFilePath: String { path + "/spec" }
-
-    /// The spec file that `up` or `apply` used last; nil if neither ever used one.
-    package var specFile: String? { LauncherFile.firstLine(specFilePath) }
-
-    /// Saves the absolute path of the ensemble's spec file, unless that is a pipe.
-    package func rememberSpecFile(_ file: String) throws {
-        guard !NamedFile.isPassing(file), specFile != Files.absolute(file) else { return }
-        try LauncherFile.write(Files.absolute(file) + "\n", to: specFilePath)
+extension EnsembleState {
+    /// Takes the absolute path of the ensemble's spec file, unless that is a pipe.
+    package mutating func rememberSpecFile(_ file: String) {
+        if !NamedFile.isPassing(file) { specFile = Files.absolute(file) }
     }
 
     /// Returns the ensemble's spec file, if it is in another folder than `file`.
@@ -26,7 +20,7 @@ extension EnsembleFolder {
     /// hosts means the same servers in every copy.
     package func specOfOtherProject(than file: String) -> String? {
         guard let own = specFile, !NamedFile.isPassing(file), !NamedFile.isPassing(own),
-            let runtime = try? load()?.runtime, runtime != .ssh
+            let runtime = spec?.runtime, runtime != .ssh
         else { return nil }
         return SpecFolders.folder(of: own) == SpecFolders.folder(of: file) ? nil : own
     }
@@ -104,9 +98,4 @@ package struct SpecStanding: Equatable, Sendable {
         guard !pairs.isEmpty else { return nil }
         return "In \(file), \(pairs.joined(separator: ", ")): an id is never used twice."
     }
-}
-
-extension DesiredState {
-    /// Whether a spec file would change the ensemble, or cannot be applied any more.
-    func isStale(_ file: EnsembleSpec) -> Bool { !SpecStanding("", file, self).changes.isEmpty }
 }

@@ -15,15 +15,15 @@ package struct Attachment {
 
     /// Attaches from the folder of a backup, or from a copy of its record.
     package func attach(backup path: String) throws -> EnsembleFolder {
-        let file = path.hasSuffix(".json") ? path : "\(path)/\(EnsembleFolder.sealedName)"
-        guard let record = try SealedRecord.read(LauncherFile.text(file), from: path) else {
+        let file = path.hasSuffix(".json") ? path : "\(path)/\(SealedRecord.fileName)"
+        guard let record = try SealedRecord.text(in: file) else {
             throw LauncherError(
                 .wrong,
                 "\(file) is missing or damaged. To restore the data alone, start a new ensemble, stop "
                     ++ "it, and type: \(run: .restore, path)")
         }
         let folder = try install([record], from: path, login: nil)
-        if file != path { try folder.noteBackup(in: path) }
+        if file != path { try folder.store.update { $0.backups.moveToEnd(path) } }
         return folder
     }
 
@@ -31,7 +31,7 @@ package struct Attachment {
     package func attach(
         hosts: [String], _ ssh: SSHSettings, name: String?
     ) throws -> EnsembleFolder {
-        var (records, problems) = ([SealedRecord](), [String]())
+        var (records, problems) = ([String](), [String]())
         for host in hosts {
             let remote = SSHHost(host, ssh)
             let names = (try? remote.fileSystem.list(ssh.directory)) ?? []
@@ -59,10 +59,11 @@ package struct Attachment {
     }
 
     private func install(
-        _ records: [SealedRecord], from place: String, login: [String]?
+        _ records: [String], from place: String, login: [String]?
     ) throws -> EnsembleFolder {
-        let own = records.filter { $0.open(with: key) != nil }
-        guard let record = own.max(by: SealedRecord.isOlder), let content = record.open(with: key),
+        let newest = records.compactMap { SealedRecord.open($0, with: key) }.max()
+        guard let newest, let record = SealedRecord(newest.text),
+            let content = record.open(with: key),
             SpecParser.isName(record.ensemble)
         else {
             throw LauncherError(
@@ -70,42 +71,14 @@ package struct Attachment {
                 "this key does not open the record at \(place). Is it that of another ensemble?")
         }
         let folder = home.folder(record.ensemble)
-        let cached = try SealedRecord.read(LauncherFile.text(folder.sealedPath), from: folder.path)
-        // A backup can be older than the folder.
-        let known = (try? folder.load()) == nil ? nil : cached
-        if let known, known.open(with: key) != nil, SealedRecord.isOlder(record, known) {
-            try LauncherFile.write(key.text, to: folder.recoveryKeyPath)
-        } else {
-            try folder.replaceFiles(by: content.files, login: login ?? content.login) {
-                try LauncherFile.write(JSONFile.text(record), to: folder.sealedPath)
-                try LauncherFile.write(key.text, to: folder.recoveryKeyPath)
-            }
+        try Adoption(folder).replaceState(by: content.files) { reading in
+            // A backup can be older than the folder.
+            let known = reading.state.spec == nil ? nil : reading.state.record
+            let texts = try reading.texts { $0.recoveryKey = key }
+            if let known = SealedRecord.open(known, with: key), newest < known { return texts }
+            return texts.taking(content.files, of: newest.text, login: login ?? content.login)
         }
-        try folder.synchronize()
+        try SharedRecord(folder).synchronize()
         return folder
-    }
-}
-
-extension EnsembleFolder {
-    /// Makes these files the folder's, unless it belongs to another ensemble of this name.
-    func replaceFiles(by files: RecordFiles, login: [String], then finish: () throws -> Void) throws
-    {
-        let known = ((files["identity"] ?? "") + (files["identity.former"] ?? "")).split(
-            separator: "\n")
-        guard isGone || known.contains(Substring(identity ?? "")) else {
-            throw LauncherError(
-                "this machine has another ensemble with the name \(name), in \(path). Move that "
-                    + "folder away, or add --dir DIR")
-        }
-        try makeDirectory()
-        let lock = try FolderLock(self, for: "attach", file: "record.lock")
-        // After an interruption, the hosts' record then replaces all files.
-        try? Files.removeFile(sealedPath)
-        var old = try readFiles()
-        // The login in them changes.
-        for name in RecordFiles.specs where old[name] != nil { old[name] = "" }
-        try write(files, over: old, login: login)
-        try finish()
-        lock.isHeldUntilHere()
     }
 }

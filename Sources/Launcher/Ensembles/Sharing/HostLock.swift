@@ -1,4 +1,4 @@
-package import Messages
+import Messages
 import ServerHosts
 import Synchronization
 import SystemCalls
@@ -25,28 +25,35 @@ package final class HostLock: Sendable {
         return "\(user ?? "user \(OwnProcess.user)") on \(OwnProcess.hostName)"
     }
 
+    /// The name of the lock of the active supervisor.
+    package static let supervisor = "supervisor.lock"
+
     private let folder: EnsembleFolder
     private let file: String
     private let text: String
     private let taken = Mutex<[String: RecordHost]>([:])
 
     /// Takes the lock, or throws its holder at once.
-    package init(_ file: String, of folder: EnsembleFolder, for subcommand: String) throws(Holder) {
-        (self.folder, self.file) = (folder, file)
+    package init(_ file: String, of folder: EnsembleFolder, for subcommand: String) throws {
+        self.folder = folder
+        self.file = file
         let mark = String(UInt64.random(in: .min ... .max), radix: 36)
         text = "\(subcommand) \(mark) \(Self.ownName) (process \(OwnProcess.id))"
-        for host in folder.recordHosts {
-            if case .held(let other) = take(on: host) { throw Holder(other) }
+        for host in try RecordHost.all(in: folder) {
+            guard case .held(let other) = take(on: host) else { continue }
+            release()
+            throw Holder(other)
         }
     }
 
     /// Takes the lock; it waits for a short command, also until the lock of a lost machine expires.
     static func waiting(
         _ file: String, of folder: EnsembleFolder, for subcommand: String
-    ) throws(LauncherError) -> HostLock {
+    ) throws -> HostLock {
         let begun = MonotonicClock.seconds()
         while true {
-            do { return try HostLock(file, of: folder, for: subcommand) } catch {
+            do { return try HostLock(file, of: folder, for: subcommand) } catch let error as Holder
+            {
                 let isChange = error.subcommand == ChangeLock.change
                 guard MonotonicClock.seconds() - begun < (isChange ? 2 : LockLease.seconds + 10)
                 else {
@@ -73,8 +80,9 @@ package final class HostLock: Sendable {
     }
 
     /// Takes the lock on new and restarted hosts; returns false if another launcher can have had it.
-    package func renew() -> Bool {
-        let (hosts, hadAny) = (folder.recordHosts, taken.withLock { !$0.isEmpty })
+    package func renew() throws -> Bool {
+        let hosts = try RecordHost.all(in: folder)
+        let hadAny = taken.withLock { !$0.isEmpty }
         let leases = hosts.map(take)
         let own = zip(hosts, leases).filter { $1 == .new || $1 == .kept }.map(\.0)
         let isContested = leases.contains { if case .held = $0 { true } else { false } }
@@ -82,19 +90,14 @@ package final class HostLock: Sendable {
         return !hadAny || own.isEmpty || leases.contains(.kept)
     }
 
-    func release() {
+    /// Without this call, the lock ends with the process.
+    package func release() {
         for host in taken.withLock({ exchange(&$0, with: [:]) }).values {
             host.remote.unlock(host.path(file))
         }
     }
 
-    deinit { release() }
-
     /// Returns who holds a lock now.
-    package static func holder(of file: String, in folder: EnsembleFolder) -> Holder? {
-        holder(of: file, on: folder.recordHosts)
-    }
-
     static func holder(of file: String, on hosts: [RecordHost]) -> Holder? {
         for host in hosts {
             if let text = host.remote.holder(of: host.path(file)) { return Holder(text) }
@@ -103,26 +106,16 @@ package final class HostLock: Sendable {
     }
 }
 
-extension EnsembleFolder {
-    /// The name of the lock of the active supervisor.
-    package static let supervisorLockName = "supervisor.lock"
-
+extension ManagedEnsemble {
     /// Who runs the active supervisor, and with it the backup; nil if none runs from another folder.
     package var supervisorElsewhere: String? {
-        guard let name = HostLock.holder(of: Self.supervisorLockName, in: self)?.name else {
+        let hosts = RecordHost.all(of: spec, in: folder)
+        guard let name = HostLock.holder(of: HostLock.supervisor, on: hosts)?.name else {
             return nil
         }
-        let own = LauncherFile.firstLine("\(path)/\(Self.supervisorLockName)")?.prefix { $0 != " " }
+        let own = LauncherFile.firstLine("\(folder.path)/\(HostLock.supervisor)")?.prefix {
+            $0 != " "
+        }
         return name.hasSuffix(" \(OwnProcess.hostName) (process \(own ?? ""))") ? nil : name
-    }
-
-    /// Throws if too few hosts answer to exclude another launcher, or a newer record.
-    package func requireEnoughHosts() throws(LauncherError) {
-        let hosts = recordHosts
-        guard !hosts.areEnough else { return }
-        throw LauncherError(
-            .unreachable,
-            (["most hosts of \(name) do not answer, so aviary cannot lock its record:"]
-                + hosts.compactMap(\.remote.problem)).joined(separator: "\n  "))
     }
 }

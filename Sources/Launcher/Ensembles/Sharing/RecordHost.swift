@@ -26,16 +26,19 @@ struct RecordHost: Sendable {
         }.sorted { $0.name < $1.name }
     }
 
+    static func all(in folder: EnsembleFolder) throws -> [RecordHost] {
+        all(of: try folder.state.spec, in: folder)
+    }
+
     var answers: Bool { remote.problem == nil }
     var hasEnsemble: Bool { (try? remote.fileSystem.exists(home)) ?? false }
 
     func path(_ name: String) -> String { "\(home)/record/\(name)" }
 
-    func read() throws -> SealedRecord? {
-        var text: String?
+    func read() throws -> String? {
         do {
-            text = try LauncherFile.text(path(EnsembleFolder.sealedName), in: remote.fileSystem)
-        } catch {
+            return try SealedRecord.text(in: path(SealedRecord.fileName), of: remote.fileSystem)
+        } catch let error as StorageError {
             // Otherwise an older record could replace this one.
             guard error.code != .permission else {
                 throw LauncherError(
@@ -43,16 +46,19 @@ struct RecordHost: Sendable {
                     "this login may not read the record on \(name). Write 'sudo: true' under ssh into the spec, "
                         ++ "then type: \(run: .attach, "SPEC", "--key", "FILE")")
             }
+            return nil
         }
-        return try SealedRecord.read(text, from: name)
     }
 
-    func write(_ record: SealedRecord) throws {
-        // Otherwise a purged ensemble would get a folder again.
-        guard hasEnsemble else { return }
-        try LauncherFile.makeDirectory(home + "/record", in: remote.fileSystem)
-        try LauncherFile.write(
-            JSONFile.text(record), to: path(EnsembleFolder.sealedName), in: remote.fileSystem)
+    /// Saves a record; returns the reason if that fails.
+    func write(_ record: String) -> String? {
+        do {
+            // Otherwise a purged ensemble would get a folder again.
+            guard hasEnsemble else { return remote.problem ?? "\(name) has no \(home)" }
+            try LauncherFile.makeDirectory(home + "/record", in: remote.fileSystem)
+            try LauncherFile.write(record, to: path(SealedRecord.fileName), in: remote.fileSystem)
+            return nil
+        } catch { return "\(name):\(path(SealedRecord.fileName)) \(error.message)" }
     }
 }
 
@@ -63,15 +69,4 @@ extension [RecordHost] {
     ///
     /// Half is enough because a joining server counts, so a change can end after the loss of its host.
     var areEnough: Bool { filter(\.answers).votes * 2 >= votes }
-}
-
-extension EnsembleFolder {
-    var recordHosts: [RecordHost] { RecordHost.all(of: try? load(), in: self) }
-
-    /// Whether the hosts have had the record, and now none of them has a file of the ensemble.
-    package var isGoneFromHosts: Bool {
-        let hosts = recordHosts
-        return recoveryKey != nil && !hosts.isEmpty
-            && hosts.allSatisfy { !$0.hasEnsemble && $0.answers }
-    }
 }

@@ -1,15 +1,17 @@
 import Messages
+import ServerHosts
+import Storage
 
 /// One generation of an ensemble's record, as the hosts and the backup keep it: `record.json`.
 struct SealedRecord: Codable, Equatable {
     /// What only the recovery key opens.
     struct Content: Codable, Equatable {
-        var files: RecordFiles
+        var files: StateTexts
         /// How the writer logs in to the hosts; only a machine that attaches from a backup uses it.
         var login: [String]
     }
 
-    private struct Version: Decodable { let version: Int }
+    static let fileName = "record.json"
 
     private var version = 1
     let ensemble: String
@@ -18,7 +20,7 @@ struct SealedRecord: Codable, Equatable {
     let time: Int64
     let writer: String
     /// The identity and the former members, which `attach --without-key` reads.
-    let plain: RecordFiles
+    let plain: StateTexts
     private var sealed = ""
 
     private var label: String { "\(version) \(ensemble) \(generation) \(time) \(writer)" }
@@ -32,13 +34,28 @@ struct SealedRecord: Codable, Equatable {
         sealed = try key.seal(JSONFile.text(content), label: label)
     }
 
-    /// Returns nil for a damaged file, which the next generation replaces.
-    static func read(_ text: String?, from place: String) throws -> SealedRecord? {
-        if let found: Version = JSONFile.value(text), found.version > 1 {
+    init?(_ text: String?) {
+        guard let record: SealedRecord = JSONFile.value(text) else { return nil }
+        self = record
+    }
+
+    /// Reads the file of a record; nil for a damaged one, which the next generation replaces.
+    static func text(in path: String, of files: any FileSystem = POSIXFileSystem()) throws
+        -> String?
+    {
+        let text = try LauncherFile.text(path, in: files)
+        guard !StateText.isNewer(text ?? "", isSpec: false) else {
             throw LauncherError(
-                .wrong, "a later release has written the record at \(place). Upgrade aviary here")
+                .wrong, "a later release has written the record \(path). Upgrade aviary here")
         }
-        return JSONFile.value(text)
+        return SealedRecord(text) == nil ? nil : text
+    }
+
+    static func open(_ text: String?, with key: RecoveryKey?) -> RecordPlanner.Generation? {
+        guard let text, let record = Self(text), let content = record.open(with: key) else {
+            return nil
+        }
+        return .init(number: record.generation, time: record.time, text: text, files: content.files)
     }
 
     func open(with key: RecoveryKey?) -> Content? {

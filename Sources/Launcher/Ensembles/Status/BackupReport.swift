@@ -40,6 +40,7 @@ package struct TrialResult: Equatable, Sendable {
         let age = BackupReport.duration(now - time)
         if let problem { return "The trial restore failed \(age) ago: \(problem)." }
         let proof = isDigestEqual ? "the digests are equal" : "there is no digest to compare"
+        guard zxid != nil || isDigestEqual else { return "The trial restore passed \(age) ago." }
         return "The trial restore passed \(age) ago: \(proof) at \(zxid ?? "its end")."
     }
 }
@@ -62,6 +63,9 @@ package struct BackupReport: Equatable, Sendable {
     package var problem: String?
     /// The process; nil if none runs.
     package var pid: Int32?
+    /// The machine that keeps the backup; nil if that is this one.
+    package var elsewhere: String?
+    package var isRunning = false
 
     package init(folder: String?, at time: Int64) {
         (self.folder, self.time, begun) = (folder, time, time)
@@ -80,7 +84,8 @@ package struct BackupReport: Equatable, Sendable {
     }
 
     var json: JSONValue {
-        stored.setting("running", .bool(pid != nil)).setting("pid", JSONValue(pid.map { Int($0) }))
+        stored.setting("running", .bool(isRunning)).setting("pid", JSONValue(pid.map { Int($0) }))
+            .setting("elsewhere", JSONValue(elsewhere))
             .setting("behindMs", JSONValue(lag.map { Int($0) }))
     }
 
@@ -93,9 +98,12 @@ package struct BackupReport: Equatable, Sendable {
 
     /// The place, the lag and the problem, as the rest of a sentence that begins with "the".
     package var summary: String {
-        let place = folder.map { "in \($0)" } ?? "by command"
-        let reach = lag.map { "is \(BackupReport.duration($0)) behind" } ?? "has nothing yet"
-        return "backup \(place) \(pid == nil ? "does not run, and " : "")\(reach)"
+        let place =
+            (folder.map { "in \($0)" } ?? "by command") + (elsewhere.map { " on \($0)" } ?? "")
+        let reach =
+            lag.map { "is \(BackupReport.duration($0)) behind" }
+            ?? (elsewhere == nil ? "has nothing yet" : "has not reported to a server")
+        return "backup \(place) \(isRunning ? "" : "does not run, and ")\(reach)"
             + (problem.map { ": \($0)" } ?? "")
     }
 
@@ -106,31 +114,51 @@ package struct BackupReport: Equatable, Sendable {
         if seconds < 120 { return "\(seconds) s" }
         return seconds < 7200 ? "\(seconds / 60) min" : "\(seconds / 3600) h"
     }
+
+    /// Returns the process that runs the backup of the spec on this machine; nil if there is none.
+    package static func process(in folder: EnsembleFolder) -> Int32? {
+        FileLock.holder(of: folder.backupLockPath).flatMap { Int32($0.prefix(while: \.isNumber)) }
+    }
 }
 
-extension EnsembleFolder {
-    package var backupReportPath: String { path + "/backup.json" }
-    package var backupLockPath: String { path + "/backup.lock" }
-    package var backupLogPath: String { path + "/backup.log" }
-
-    /// The process that runs the backup of the spec; nil if there is none.
-    package var backupProcess: Int32? {
-        guard let lock = try? Descriptor.open(backupLockPath) else { return nil }
-        defer { Descriptor.close(lock) }
-        guard Descriptor.tryLock(lock, isShared: true) else {
-            return LauncherFile.firstLine(backupLockPath).flatMap { Int32($0) }
-        }
-        Descriptor.unlock(lock)
-        return nil
+extension ManagedEnsemble {
+    /// What a backup has told the servers last, for their metrics.
+    private var backupNote: BackupNote? {
+        state.serverFolders.compactMap { $0.text(of: "\($0.dataDirectory)/\(BackupNote.fileName)") }
+            .compactMap(BackupNote.init).max { $0.complete < $1.complete }
     }
 
-    /// The state of the backup; nil if the spec has none.
+    /// Up to when that backup has all writes.
+    package var backupReach: Int64? { backupNote?.complete }
+
+    /// The state of the backup, on whichever machine it is; nil if the spec has none.
     package var backupReport: BackupReport? {
-        guard let backup = (try? load())?.backup else { return nil }
+        guard let own = ownBackupReport else { return nil }
+        let supervisor = supervisorElsewhere
+        let site = state.backupSite.flatMap { own.isRunning || $0.isKept(from: folder) ? nil : $0 }
+        guard let machine = site?.host ?? supervisor.map({ "the machine of \($0)" }) else {
+            return own
+        }
+        var report = BackupReport(folder: site?.folder ?? own.folder, at: own.time)
+        report.elsewhere = machine
+        guard let note = backupNote else { return report }
+        report.complete = note.complete
+        report.isRunning = supervisor != nil || own.time - note.complete < 10_000
+        if note.tried > 0 { report.trial = TrialResult(time: note.tried) }
+        if !note.hasPassed { report.trial?.problem = "its log on \(machine) has the reason" }
+        return report
+    }
+
+    /// The state of the backup that this machine has, or had.
+    package var ownBackupReport: BackupReport? {
+        guard let backup = state.spec?.backup else { return nil }
         var report = BackupReport(folder: backup.folder, at: WallClock.milliseconds())
-        report.pid = backupProcess
+        report.pid = BackupReport.process(in: folder)
+        report.isRunning = report.pid != nil
         // What another folder has says nothing about this one.
-        guard let json = LauncherFile.firstLine(backupReportPath).flatMap(JSONValue.init(parsing:)),
+        guard
+            let json = LauncherFile.firstLine(folder.backupReportPath).flatMap(
+                JSONValue.init(parsing:)),
             json["folder"]?.string == backup.folder
         else { return report }
         func time(_ key: String) -> Int64? { json[key]?.integer.map { Int64(max(0, $0)) } }
@@ -143,15 +171,14 @@ extension EnsembleFolder {
     ///
     /// If a host cannot be reached, the next call tries again.
     package func forgetRemovedBackup() {
-        guard FileStatus(backupReportPath) != nil, let spec = try? load(), spec.backup == nil else {
-            return
-        }
-        let left = ServerFolder.all(of: spec, in: path).filter { server in
+        guard FileStatus(folder.backupReportPath) != nil, spec.backup == nil else { return }
+        let left = state.serverFolders.filter { server in
             let note = server.dataDirectory + "/" + BackupReport.noteName
             return (try? FileTree.removeIfThere(note, of: server.fileSystem)) == nil
         }
         // A backup that still runs can write further notes, and calls this at its end.
-        guard left.isEmpty, backupProcess ?? OwnProcess.id == OwnProcess.id else { return }
-        try? Files.removeFile(backupReportPath)
+        guard left.isEmpty, BackupReport.process(in: folder) ?? OwnProcess.id == OwnProcess.id
+        else { return }
+        try? Files.removeFile(folder.backupReportPath)
     }
 }

@@ -25,11 +25,11 @@ package struct ClientCensus: Sendable {
     package let gaps: [String]
 
     /// Asks the servers; `authentication` is the administrator's `user:password`.
-    package init(of spec: EnsembleSpec, in folder: EnsembleFolder?, authentication: String? = nil) {
+    package init(of spec: EnsembleSpec, in state: EnsembleState?, authentication: String? = nil) {
         var probe = UsageProbe(
-            ServerFolder.all(of: spec, in: folder?.path ?? "/dev/null"),
-            authentication: authentication ?? folder?.operatorCredential?.authentication,
-            isElsewhere: folder == nil)
+            ServerFolder.all(of: spec, in: state?.folder.path ?? "/dev/null"),
+            authentication: authentication ?? state?.credential?.authentication,
+            isElsewhere: state == nil)
         let answers = probe.ask("connections?identities=true")
         policies = answers.compactMap { $0["policy"].flatMap { AccessPolicy(Array($0.text.utf8)) } }
         hasOtherProgram = answers.contains { $0["policy"] == nil }

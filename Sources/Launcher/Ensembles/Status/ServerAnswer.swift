@@ -138,8 +138,7 @@ extension ServerFolder {
         if shown.last == "version-2" { shown.removeLast() }
         if shown == ServerFolder.parts(of: dataDirectory[...]) { return true }
         // The server may still run from a directory that the spec does not name any more.
-        let stamp = (try? AtomicFile.read(stampPath, in: fileSystem)) ?? nil
-        let started = PropertiesFile(String(decoding: stamp ?? [], as: UTF8.self))["dataDir"]
+        let started = PropertiesFile(text(of: stampPath) ?? "")["dataDir"]
         return started.map { shown == ServerFolder.parts(of: $0.value[...]) } ?? false
     }
 

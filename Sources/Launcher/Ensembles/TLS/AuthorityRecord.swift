@@ -1,6 +1,6 @@
 package import Certificates
 import Formats
-package import Messages
+import Messages
 import ServerHosts
 import Storage
 
@@ -87,36 +87,13 @@ package struct AuthorityRecord: Equatable, Sendable {
     }
 }
 
-extension EnsembleFolder {
-    /// The file with the keys of the CAs; hosts get it only sealed.
-    package var authorityPath: String { path + "/tls/ca.json" }
-    /// The folder with the certificate by which backups follow the servers.
-    package var backupTLSPath: String { path + "/tls/backup" }
-
-    /// Returns the CAs; nil if there is no file.
-    package func loadAuthority() throws -> AuthorityRecord? {
-        guard let bytes = try AtomicFile.read(authorityPath, in: POSIXFileSystem()) else {
-            return nil
-        }
-        guard let record = AuthorityRecord(String(decoding: bytes, as: UTF8.self)) else {
-            throw LauncherError(
-                .wrong,
-                "\(authorityPath) is damaged. Copy it back from where you have saved it, or delete it "
-                    ++ "and make a new CA: \(run: .tlsReplaceCA)")
-        }
-        return record
-    }
-
-    func save(_ record: AuthorityRecord) throws {
-        try LauncherFile.makeDirectory(path + "/tls", in: POSIXFileSystem())
-        try LauncherFile.write(record.text, to: authorityPath)
-        share()
-    }
-
-    package var lostAuthority: LauncherError {
-        LauncherError(
+extension EnsembleState {
+    /// Returns the CAs, or throws that they are lost.
+    func requireAuthority() throws -> AuthorityRecord {
+        if let authority { return authority }
+        throw LauncherError(
             .wrong,
-            "the CA of \(name) is lost: there is no \(authorityPath). Copy it back from where you have "
+            "the CA of \(name) is lost: there is no \(folder.authorityPath). Copy it back from where you have "
                 ++ "saved it. Or make a new CA, which refuses all present certificates of applications: "
                 ++ "\(run: .tlsReplaceCA)")
     }

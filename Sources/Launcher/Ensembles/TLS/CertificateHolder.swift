@@ -46,9 +46,7 @@ package struct CertificateHolder {
     }
 
     private func text(_ name: String) -> String {
-        String(
-            decoding: (try? AtomicFile.read("\(path)/\(name)", in: fileSystem)) ?? [], as: UTF8.self
-        )
+        (try? LauncherFile.text("\(path)/\(name)", in: fileSystem)) ?? ""
     }
 
     /// Writes a new key and certificate.

@@ -2,7 +2,7 @@
 
 import AviaryRecords
 import Certificates
-package import Messages
+import Messages
 import ServerHosts
 
 extension CertificateKeeper {
@@ -10,8 +10,8 @@ extension CertificateKeeper {
     private static let differenceMax = 1800.0
 
     /// Throws if most hosts have another time than this machine, or if the CA has not begun by its clock.
-    package func requireRightClock(for record: AuthorityRecord?) throws(LauncherError) {
-        let clocks = folder.recordHosts.compactMap(\.remote.clock?.ahead)
+    package func requireRightClock(for record: AuthorityRecord?) throws {
+        let clocks = try RecordHost.all(in: folder).compactMap(\.remote.clock?.ahead)
         let far = clocks.filter { abs($0) > Self.differenceMax }
         if far.count * 2 > clocks.count, let minutes = Int(exactly: (far[0] / 60).rounded()) {
             throw LauncherError(

@@ -1,7 +1,7 @@
 import Certificates
 import EnsemblePlan
 package import Messages
-import ServerHosts
+package import ServerHosts
 import ServerProbes
 import Specs
 import Storage
@@ -21,12 +21,38 @@ package struct CertificateKeeper {
     var now: Int64 { Int64(WallClock.seconds()) }
 
     /// Returns the record, and then the desired spec of a change.
-    private func specs() throws -> [EnsembleSpec] {
-        try [folder.load(), folder.loadWanted()].compactMap { $0 }
+    private func specs() throws -> [EnsembleSpec] { try folder.state.specs }
+
+    private func save(_ record: AuthorityRecord) throws {
+        try folder.store.update { $0.authority = record }
+    }
+
+    /// Returns false if most servers trust another CA; then the folder's would bring a retired one back.
+    func isAuthorityOfServers() throws -> Bool {
+        let state = try folder.state
+        guard state.spec?.hasOwnCA == true, let own = state.authority?.current.authority.own else {
+            return true
+        }
+        let trusted = state.serverFolders.compactMap { $0.text(of: $0.tlsPath + "/ca.pem") }
+            .filter { CertificateFacts(pem: $0) != nil }
+        return trusted.count { $0.contains(own.certificate) } * 2 >= trusted.count
+    }
+
+    package func requireAuthorityOfServers() throws {
+        guard try !isAuthorityOfServers() else { return }
+        let state = try folder.state
+        let remedy =
+            state.spec?.runtime == .ssh
+            ? Remedy(.attach, [state.specFile ?? "SPEC", "--without-key"])
+            : Remedy(.tlsReplaceCA, [])
+        throw LauncherError(
+            .wrong,
+            "this folder is older than \(folder.name): the servers have another CA. Use the newer "
+                ++ "folder. If that is lost: \(remedy)")
     }
 
     /// Whether the ensemble has `tls: auto`, or is on its way there.
-    package var isNeeded: Bool { (try? specs().contains(where: \.hasOwnCA)) ?? false }
+    package var isNeeded: Bool { get throws { try specs().contains(where: \.hasOwnCA) } }
 
     /// The seconds between two passes of a command that keeps running.
     package var interval: Double {
@@ -38,7 +64,7 @@ package struct CertificateKeeper {
     package func observe(asking: Bool = true) throws -> (
         record: AuthorityRecord, holders: [CertificateHolder]
     ) {
-        guard let record = try folder.loadAuthority() else { throw folder.lostAuthority }
+        let record = try folder.state.requireAuthority()
         let specs = try specs()
         let servers = specs.first.map { ServerFolder.all(of: $0, in: folder.path) } ?? []
         servers.connect()
@@ -48,7 +74,9 @@ package struct CertificateKeeper {
         // A stopped server may have no disk now. It gets its files when it starts.
         for (place, server) in servers.enumerated()
         where holders[place].state == .outdated && holders[place].stored == nil {
-            if folder.hold(of: server.server.id) == .stopped, ServerProcess(server).pid == nil {
+            if try folder.state.holds[server.server.id] == .stopped,
+                ServerProcess(server).pid == nil
+            {
                 holders[place].state = .current
             }
         }
@@ -72,7 +100,7 @@ package struct CertificateKeeper {
     /// - Returns: Whether it has issued a certificate.
     @discardableResult
     package func tend() throws -> Bool {
-        guard isNeeded, case .issue = try pass(asking: false).decision else { return false }
+        guard try isNeeded, case .issue = try pass(asking: false).decision else { return false }
         return true
     }
 
@@ -103,7 +131,7 @@ package struct CertificateKeeper {
     ///
     /// Only a missing CA is an error: a broken server must not prevent its own replacement.
     package func renew() throws {
-        guard isNeeded else { return }
+        guard try isNeeded else { return }
         _ = try exclusively { try authority() }
         do {
             if try tend() { try settle(seconds: 10) }
@@ -122,7 +150,7 @@ package struct CertificateKeeper {
             case .issue(let places): try issue(places.map { holders[$0] }, from: record)
             case .beginNextPhase:
                 record.beginNextPhase()
-                try folder.save(record)
+                try save(record)
                 tell(
                     record.phase == .single
                         ? "All servers show certificates of the new CA, so the old CA is revoked"
@@ -135,7 +163,7 @@ package struct CertificateKeeper {
     /// Issues certificates; a full disk on one host keeps no other server from its renewal.
     private func issue(_ holders: [CertificateHolder], from record: AuthorityRecord) throws {
         try requireRightClock(for: record)
-        try folder.requireAuthorityOfHosts()
+        try requireAuthorityOfServers()
         let results = holders.map { holder in Result { try holder.issue(from: record, now: now) } }
         for result in results { try result.get() }
         let servers = holders.filter { $0.id != nil }.map(\.name)
@@ -145,14 +173,14 @@ package struct CertificateKeeper {
     }
 
     /// Gives a server its certificate before it starts, and the backups theirs.
-    func prepare(_ server: ServerFolder) throws {
-        guard server.spec.hasOwnCA else { return }
+    package func prepare(_ server: ServerFolder?) throws {
+        guard let spec = try server?.spec ?? specs().first, spec.hasOwnCA else { return }
         try exclusively {
-            let (record, specs) = (try authority(), try [server.spec] + specs())
+            let (record, specs) = (try authority(), try [spec] + specs())
             for each in [server, nil] {
                 let holder = CertificateHolder(each, of: folder, specs, record, now: now)
                 guard holder.state != .current else { continue }
-                try folder.requireAuthorityOfHosts()
+                try requireAuthorityOfServers()
                 do { try requireRightClock(for: record) } catch {
                     guard holder.stored != nil else { throw error }
                     continue
@@ -167,47 +195,46 @@ package struct CertificateKeeper {
     /// A lost CA is replaced at once.
     package func replaceAuthority(finishing: Bool) throws {
         try exclusively {
-            try folder.requireEnoughHosts()
+            try SharedRecord(folder).requireEnoughHosts()
             try requireRightClock(for: nil)
-            guard var record = try folder.loadAuthority() else {
+            if finishing { try requireAuthorityOfServers() }
+            let isKnown = try folder.state.spec?.runtime == .ssh || isAuthorityOfServers()
+            guard isKnown, var record = try folder.state.authority else {
                 let (new, specs) = (
                     try AuthorityRecord(ensemble: folder.name, now: now), try specs()
                 )
-                // The hosts get it first: a folder whose CA they do not know counts as an old one.
+                // The servers get it first: a folder whose CA they do not know counts as an old one.
                 for server in specs.prefix(1).flatMap({ ServerFolder.all(of: $0, in: folder.path) })
-                where server.host.isRemote {
+                {
                     try? CertificateHolder(server, of: folder, specs, new, now: now).issue(
                         from: new, now: now)
                 }
-                return try folder.save(new)
+                return try save(new)
             }
             if !finishing { try record.beginReplacement(ensemble: folder.name, now: now) }
             if finishing, record.phase == .trusting { record.beginNextPhase() }
-            try folder.save(record)
+            try save(record)
         }
     }
 
     /// Returns the CAs, and makes the first one.
     private func authority() throws -> AuthorityRecord {
-        if let record = try folder.loadAuthority() { return record }
-        guard let spec = try folder.load() else { throw folder.removal }
+        if let record = try folder.state.authority { return record }
+        guard let spec = try folder.state.spec else { throw folder.removal }
         // Another CA would shut out every application, so only the operator may ask for it.
         let hasHadOne =
             spec.hasOwnCA
             && ServerFolder.all(of: spec, in: folder.path).contains {
                 (try? $0.fileSystem.exists($0.tlsPath + "/server.pem")) ?? false
             }
-        guard !hasHadOne else { throw folder.lostAuthority }
+        if hasHadOne { return try folder.state.requireAuthority() }
         try requireRightClock(for: nil)
         let record = try AuthorityRecord(ensemble: folder.name, now: now)
-        try folder.save(record)
+        try save(record)
         return record
     }
 
     func exclusively<Value>(_ body: () throws -> Value) throws -> Value {
-        let lock = try ChangeLock(folder, for: "tls", file: "tls.lock")
-        let value = try body()
-        lock.isHeldUntilHere()
-        return value
+        try ChangeLock.holding(folder, for: "tls", file: "tls.lock", body)
     }
 }

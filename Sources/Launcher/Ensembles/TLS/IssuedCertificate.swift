@@ -4,7 +4,7 @@ import Messages
 import ServerHosts
 
 /// A certificate that an application has got; `tls/issued.json` lists them.
-package struct IssuedCertificate: Codable, Equatable, Sendable {
+package struct IssuedCertificate: Codable, Hashable, Sendable {
     package let name: String
     /// The dates, in seconds since 1970.
     package let start: Int64, end: Int64
@@ -29,7 +29,7 @@ extension CertificateAuthority {
     }
 }
 
-extension CertificateKeeper {
+extension EnsembleState {
     /// The last certificate of each application that is not revoked, by name.
     package var issued: [IssuedCertificate] {
         Dictionary(allIssued.filter { !$0.isRevoked }.map { ($0.name, $0) }) { $1 }.values.sorted {
@@ -42,27 +42,32 @@ extension CertificateKeeper {
 
     /// The applications' certificates whose CA the servers trust, by name and then by age.
     package var allIssued: [IssuedCertificate] {
-        guard let record = try? folder.loadAuthority() else { return [] }
-        let all: [IssuedCertificate] = JSONFile.value(try? folder.text(of: "tls/issued.json")) ?? []
-        return all.filter {
+        guard let record = authority else { return [] }
+        return certificates.filter {
             $0.isSigned(by: record.current.authority) || $0.isSigned(by: record.newest)
         }
     }
+}
 
-    /// Writes the files of an application, and records them.
+extension CertificateKeeper {
+    /// Records a certificate, so that it can be revoked, and then writes the files of its application.
     package func issue(client name: String, lifetime: Int64, to path: String) throws
         -> IssuedCertificate
     {
         try exclusively {
-            guard let record = try folder.loadAuthority() else { throw folder.lostAuthority }
+            let record = try folder.state.requireAuthority()
             try requireRightClock(for: record)
             let now = now
             let own = try record.newest.issue(client: name, lifetime: lifetime, now: now)
-            try ClientBundle.write(own, trusted: record.trusted, to: path)
             let new = IssuedCertificate(
                 name: name, start: now, end: now + lifetime, issuer: record.newest.serial,
                 serial: ClientCertificate(pem: own.certificate)?.serial)
-            try save(allIssued.filter { $0.name != name || $0.end > now } + [new])
+            let before = try folder.state.allIssued
+            try save(before.filter { $0.name != name || $0.end > now } + [new])
+            do { try ClientBundle.write(own, trusted: record.trusted, to: path) } catch {
+                try save(before)
+                throw error
+            }
             return new
         }
     }
@@ -70,18 +75,18 @@ extension CertificateKeeper {
     /// Ends the warnings about an application; its certificate stays valid.
     package func forget(client name: String) throws {
         try exclusively {
-            guard issued.contains(where: { $0.name == name }) else {
+            guard try folder.state.issued.contains(where: { $0.name == name }) else {
                 throw LauncherError(.misused, "no certificate of \(name) is on record")
             }
-            try save(allIssued.filter { $0.name != name || $0.isRevoked })
+            try save(folder.state.allIssued.filter { $0.name != name || $0.isRevoked })
         }
     }
 
     /// Marks the certificate with this serial number, or all with this name; `others` may not be listed yet.
     package func revoke(_ word: String, others: [ClientCertificate]) throws -> [IssuedCertificate] {
         try exclusively {
-            guard let record = try folder.loadAuthority() else { throw folder.lostAuthority }
-            var all = allIssued
+            let record = try folder.state.requireAuthority()
+            var all = try folder.state.allIssued
             for other in others
             where !all.contains(where: { $0.serial == other.serial })
                 && !ClientCertificate.isOwn(other.subject)
@@ -114,7 +119,6 @@ extension CertificateKeeper {
     }
 
     private func save(_ all: [IssuedCertificate]) throws {
-        try LauncherFile.write(
-            JSONFile.text(all.sorted { $0.name < $1.name }), to: folder.path + "/tls/issued.json")
+        try folder.store.update { $0.certificates = all.sorted { $0.name < $1.name } }
     }
 }

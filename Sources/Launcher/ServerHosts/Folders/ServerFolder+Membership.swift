@@ -21,10 +21,8 @@ extension ServerFolder {
 
     /// The members in the server's numbered dynamic file.
     package var members: Membership? {
-        guard let file = (try? membersOfServer(in: fileSystem)) ?? nil,
-            let bytes = (try? AtomicFile.read(file, in: fileSystem)) ?? nil
-        else { return nil }
-        return try? DynamicFile.parse(String(decoding: bytes, as: UTF8.self), file: file)
+        guard let file = try? membersOfServer(in: fileSystem) else { return nil }
+        return text(of: file).flatMap { try? DynamicFile.parse($0, file: file) }
     }
 }
 

@@ -16,9 +16,7 @@ extension ServerFolder {
 
     /// The stage of TLS with which the server was last started.
     package var startedStage: TLSStage {
-        let bytes = (try? AtomicFile.read(stampPath, in: fileSystem)) ?? []
-        let line = PropertiesFile(String(decoding: bytes, as: UTF8.self))["tls"]
-        return line.flatMap { TLSStage(name: $0.value) } ?? .off
+        TLSStage(name: PropertiesFile(text(of: stampPath) ?? "")["tls"]?.value ?? "") ?? .off
     }
 
     /// Whether the spec requires a login of clients for which a digest password does not count.

@@ -147,12 +147,18 @@ package struct ServerFolder: Sendable {
         }
     }
 
+    /// Returns the text of a file at the server's host; nil if it is missing or cannot be read.
+    package func text(of file: String) -> String? {
+        (try? AtomicFile.read(file, in: fileSystem)).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Returns the number at the beginning of such a file.
+    func number(in file: String) -> Int? { Int(text(of: file)?.prefix(while: \.isNumber) ?? "") }
+
     /// The keys whose values in zoo.cfg differ from the spec; the next start restores them.
     package var editedKeys: [String] {
-        let bytes = (try? AtomicFile.read(configurationPath, in: fileSystem)) ?? nil
-        guard let bytes else { return [] }
+        guard let found = text(of: configurationPath).map({ PropertiesFile($0) }) else { return [] }
         let wanted = PropertiesFile(configurationText)
-        let found = PropertiesFile(String(decoding: bytes, as: UTF8.self))
         let keys = Set((wanted.entries + found.entries).map(\.key)).subtracting([
             "dynamicConfigFile", ServerFolder.zoneKey,
         ])
@@ -172,9 +178,8 @@ package struct ServerFolder: Sendable {
 
     /// The settings that the running server has not got yet.
     package var pendingChanges: [SettingChange] {
-        let bytes = (try? AtomicFile.read(stampPath, in: fileSystem)) ?? nil
-        if let bytes {
-            return SettingChange.between(stamp: String(decoding: bytes, as: UTF8.self), stamp)
+        if let started = text(of: stampPath) {
+            return SettingChange.between(stamp: started, stamp)
                 .filter { !$0.isOfWordsAlone && $0.key != ServerFolder.zoneKey }.summarizingTLS()
         }
         // Launchers before the first roll left no stamp. They started servers from their own binary.
@@ -192,13 +197,7 @@ package struct ServerFolder: Sendable {
     }
 
     /// The epoch of the last leader that the server has followed; nil if it cannot be read.
-    package var currentEpoch: Int? {
-        let path = dataDirectory + "/version-2/currentEpoch"
-        let bytes = (try? AtomicFile.read(path, in: fileSystem)) ?? nil
-        return bytes.flatMap { bytes in
-            Int(String(decoding: bytes.prefix { $0 >= 48 && $0 <= 57 }, as: UTF8.self))
-        }
-    }
+    package var currentEpoch: Int? { number(in: dataDirectory + "/version-2/currentEpoch") }
 
     /// Returns the numbered dynamic file in the server's zoo.cfg; nil if it names none.
     package func membersOfServer(in fileSystem: any FileSystem) throws(StorageError) -> String? {

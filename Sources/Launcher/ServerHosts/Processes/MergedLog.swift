@@ -157,6 +157,10 @@ package struct MergedLog {
         if onlyLastError {
             // A killed server writes nothing, and an older complaint is no reason.
             let last = lines.reversed().prefix { !$0.contains("INFO") && !$0.contains("WARN") }
+            // On a full disk, the last line may not fit.
+            if let full = lines.suffix(10).last(where: { $0.contains("No space left") }) {
+                return Message(String(full))
+            }
             guard !last.isEmpty else { return "its log names no reason" }
         }
         let telling =

@@ -54,9 +54,8 @@ extension ServerFolder {
 
     /// How the server's last process has ended; nil if this process did not start it.
     private var ending: ProcessEnding? {
-        let bytes = (try? AtomicFile.read(pidPath, in: POSIXFileSystem())) ?? nil
-        let digits = (bytes ?? []).prefix { $0 >= 48 && $0 <= 57 }
-        guard let pid = Int32(String(decoding: digits, as: UTF8.self)) else { return nil }
+        guard let pid = Int32(LauncherFile.firstLine(pidPath)?.prefix(while: \.isNumber) ?? "")
+        else { return nil }
         // The lock of a running server is released a moment before the system reports how it has
         // ended.
         for _ in 0..<10 {
@@ -79,9 +78,7 @@ extension ServerFolder {
 
     /// Returns the position of the last start in a log of this size.
     package func logMark(size: Int64) -> Int64 {
-        let bytes = (try? AtomicFile.read(logMarkPath, in: fileSystem)) ?? nil
-        let digits = (bytes ?? []).prefix { $0 >= 48 && $0 <= 57 }
-        let mark = Int64(String(decoding: digits, as: UTF8.self)) ?? 0
+        let mark = Int64(number(in: logMarkPath) ?? 0)
         // If the mark is too large, the log was truncated.
         return mark <= size ? mark : 0
     }

@@ -36,53 +36,27 @@ extension SSHHost {
 
 /// The locks that one `HostService` holds for its launcher.
 final class LeasedLocks {
-    private var descriptors: [String: CInt] = [:]
+    private var locks: [String: FileLock] = [:]
 
     /// Returns the words of the answer; nil if the question is not about a lock.
     func answer(_ words: [String]) throws -> [String]? {
         switch (words.first, words.count) {
         case ("lock", 3): return try lock(words[1], as: words[2])
         case ("unlock", 2):
-            release(words[1])
+            locks.removeValue(forKey: words[1])?.release()
             return []
-        case ("holder", 2):
-            let descriptor = try Descriptor.open(words[1])
-            defer { Descriptor.close(descriptor) }
-            return Descriptor.tryLock(descriptor, isShared: true) ? [] : [holder(descriptor)]
+        case ("holder", 2): return FileLock.holder(of: words[1]).map { [$0] } ?? []
         default: return nil
         }
     }
 
     private func lock(_ path: String, as name: String) throws -> [String] {
-        if let own = descriptors[path],
-            FileStatus(descriptor: own)?.isSameFile(as: FileStatus(path)) == true
-        {
-            return ["kept"]
-        }
-        release(path)
+        if locks[path]?.isValid == true { return ["kept"] }
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
         try? Files.makeDirectory(folder, mode: 0o700)
-        let descriptor = try Descriptor.open(path, [.readWrite, .create], mode: 0o600)
-        // A question about the holder has the lock for a moment.
-        for _ in 0..<5 {
-            if Descriptor.tryLock(descriptor) {
-                Descriptor.overwrite(descriptor, with: name)
-                descriptors[path] = descriptor
-                return ["new"]
-            }
-            MonotonicClock.sleep(milliseconds: 5)
-        }
-        defer { Descriptor.close(descriptor) }
-        return ["held", holder(descriptor)]
+        locks[path] = try FileLock(path, note: name, seconds: 0.025)
+        return locks[path] == nil ? ["held", FileLock.holder(of: path) ?? ""] : ["new"]
     }
 
-    private func holder(_ descriptor: CInt) -> String {
-        String(decoding: (try? Descriptor.read(descriptor, count: 512, at: 0)) ?? [], as: UTF8.self)
-    }
-
-    private func release(_ path: String) {
-        if let descriptor = descriptors.removeValue(forKey: path) { Descriptor.close(descriptor) }
-    }
-
-    func releaseAll() { for path in descriptors.keys { release(path) } }
+    func releaseAll() { locks = [:] }
 }

@@ -82,17 +82,7 @@ package struct SystemdService {
     private static let mark = "# Written by aviary's launcher, which also removes it."
 
     /// The text of the installed unit with this name, if there is one.
-    private var installed: String? {
-        let bytes = (try? AtomicFile.read(file, in: POSIXFileSystem())) ?? nil
-        return bytes.map { String(decoding: $0, as: UTF8.self) }
-    }
-
-    /// The folders that the server's zoo.cfg names.
-    private var dataFolders: [String] {
-        let bytes = (try? AtomicFile.read(path + "/zoo.cfg", in: POSIXFileSystem())) ?? []
-        let file = PropertiesFile(String(decoding: bytes, as: UTF8.self))
-        return ["dataDir", "dataLogDir"].compactMap { file[$0]?.value }
-    }
+    private var installed: String? { try? LauncherFile.text(file) }
 
     /// Whether there is a unit with this name that the launcher has written.
     var isInstalled: Bool { installed?.hasPrefix(SystemdService.mark) ?? false }
@@ -106,7 +96,10 @@ package struct SystemdService {
     /// Returns the text of the unit.
     ///
     /// Before version 240 systemd cannot append to a file, so the server writes its log itself.
-    func text(_ binary: String, _ variables: [String], version: Int = 240, asUser: Bool = false)
+    func text(
+        _ binary: String, _ variables: [String], version: Int = 240, asUser: Bool = false,
+        dataFolders: [String] = []
+    )
         -> String
     {
         let log = path + "/server.log"
@@ -157,11 +150,11 @@ package struct SystemdService {
                     ++ "host: systemctl disable --now \(name); rm \(file)")
         }
         let version = SystemdService.version(Command.run(["systemctl", "--version"]).output)
-        try AtomicFile.write(
-            Array(
-                text(binary, variables, version: version ?? 240, asUser: ServiceUser.owns(path))
-                    .utf8), to: file,
-            in: POSIXFileSystem())
+        let keys = PropertiesFile(try LauncherFile.text(path + "/zoo.cfg") ?? "")
+        let unit = text(
+            binary, variables, version: version ?? 240, asUser: ServiceUser.owns(path),
+            dataFolders: ["dataDir", "dataLogDir"].compactMap { keys[$0]?.value })
+        try AtomicFile.write(Array(unit.utf8), to: file, in: POSIXFileSystem())
         try tell(["daemon-reload"])
         try tell(["reset-failed", name], mayFail: true)
         try tell(["enable", "--now", "--no-block", name])

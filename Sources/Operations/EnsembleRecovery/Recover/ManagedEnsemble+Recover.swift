@@ -10,7 +10,7 @@ extension ManagedEnsemble {
     package mutating func planRecovery(
         _ request: RecoveryRequest, _ output: RecoveryOutput
     ) throws -> DataLossText {
-        guard folder.nextIdentity != nil || folder.hasOpenRestore else {
+        guard state.recovery != nil || state.hasOpenRestore else {
             return try ManagedRecovery(self, request, output).observe().text
         }
         // After an interruption, the observation moves files.

@@ -34,7 +34,7 @@ struct ManagedRecovery {
 
     init(_ found: ManagedEnsemble, _ request: RecoveryRequest, _ output: RecoveryOutput) {
         (self.found, self.request, self.output) = (found, request, output)
-        note = found.folder.recoveryNote.flatMap { RecoveryNote($0) }
+        note = found.state.recovery?.note.flatMap { RecoveryNote($0) }
     }
 
     // MARK: Observing
@@ -58,7 +58,7 @@ struct ManagedRecovery {
         }
         var disks = DisksLeft(output)
         var inForce: [Membership] = []
-        let identities = [folder.identity, folder.nextIdentity].compactMap { $0 }
+        let identities = [found.state.identity, found.state.recovery?.identity].compactMap { $0 }
         for files in found.servers {
             let id = ServerID(Int64(files.server.id))
             if let problem = files.host.problem {
@@ -66,7 +66,7 @@ struct ManagedRecovery {
                 continue
             }
             do throws(StorageError) {
-                if folder.nextIdentity != nil { try HistorySwitch(.recovery, of: files).settle() }
+                if found.state.recovery != nil { try HistorySwitch(.recovery, of: files).settle() }
             } catch {
                 disks.miss(id, because: "\(error.path) \(error.message)")
                 continue
@@ -77,9 +77,9 @@ struct ManagedRecovery {
             if let members = files.members { inForce.append(members) }
         }
         // A copy from before an earlier recovery is still one of this ensemble.
-        let known = identities + folder.formerIdentities
+        let known = identities + found.state.formerIdentities
         for path in request.copies { try disks.add(copy: path, of: known) }
-        for path in folder.backups where !request.copies.map(Files.absolute).contains(path) {
+        for path in found.state.backups where !request.copies.map(Files.absolute).contains(path) {
             disks.tryToAdd(backup: path, of: known)
         }
         if inForce.isEmpty { inForce = [try found.spec.membership()] }
@@ -88,7 +88,7 @@ struct ManagedRecovery {
             inForce: inForce, remains: disks.remains, isServing: isServing,
             answering: Set(answering.keys),
             unreachable: Set(hidden.map { ServerID(Int64($0.server.id)) }))
-        if folder.nextIdentity != nil { disaster.attempt = note?.attempt ?? .unknown }
+        if found.state.recovery != nil { disaster.attempt = note?.attempt ?? .unknown }
         do throws(LostMajority.Refusal) {
             var report = try disaster.report(without: request.lost)
             if report.isRepeated, note == nil {
@@ -178,7 +178,7 @@ struct ManagedRecovery {
                 "nothing was changed. To continue without these writes: \(request.acceptingLoss)"
                     as Message)
         }
-        let identity = folder.identity
+        let identity = found.state.identity
         let running = found.servers.filter { ServerProcess($0).pid != nil }.map(\.server.id)
         try found.stop(running, restarting: true)
         do {
@@ -194,9 +194,12 @@ struct ManagedRecovery {
             return try replace(last, text)
         } catch {
             // Once a server has other data, the former members must not start any more.
-            guard folder.nextIdentity == nil, folder.identity == identity else { throw error }
+            let now = try folder.state
+            guard now.recovery == nil, now.identity == identity else { throw error }
             var former = found
-            for id in running { _ = try? former.start(id) }
+            for id in running where (try? former.start(id)) == nil {
+                output.note("server \(id) is stopped now. To start it: \(run: .start, id)")
+            }
             throw error
         }
     }
@@ -216,7 +219,7 @@ struct ManagedRecovery {
             let hasNewHistory = replaced.contains(id)
             do {
                 try HistorySwitch(.recovery, of: files).withdraw(
-                    to: folder.identity, hasNewHistory: hasNewHistory)
+                    to: found.state.identity, hasNewHistory: hasNewHistory)
             } catch  where !hasNewHistory {
                 // One disk that is still lost must not stop a majority.
                 output.note("server \(id): \(error). If it does not start: \(run: .replace, id)")
@@ -226,7 +229,7 @@ struct ManagedRecovery {
             folder: folder, last: note?.attempt.report.last ?? .zero, output: output
         )
         .end(with: found.spec)
-        try folder.forgetNextIdentity()
+        try folder.store.update { $0.recovery = nil }
         return LauncherError(
             "servers that were lost are back, and a majority has every acknowledged write. The "
                 ++ "interrupted recovery was undone. Start the servers: "
@@ -246,10 +249,11 @@ struct ManagedRecovery {
         let history = try Continuation(
             source.place, from: snapshot, to: best.last, after: finding.disks.latestEpoch,
             endedSessions: report.endsSessions ? best.sessions : [],
-            at: now, reachesAllServers: true, epochOfOthers: restored.latest)
+            at: now, reachesAllServers: true, epochOfOthers: restored.latest,
+            revoked: found.state.revoked)
         restored.rememberIfPossible(history.nextEpoch, output)
         // The steps of an interrupted change are for members that are gone.
-        try folder.forgetWanted()
+        try folder.store.update { $0.wanted = nil }
         let (spec, notes) = try nextSpec()
         for note in notes { output.note("\(note)") }
         try UnusedSuccessors(folder: folder, last: best.last, output: output).begin(
@@ -257,18 +261,19 @@ struct ManagedRecovery {
         let servers = ServerFolder.all(of: spec, in: folder.path)
         // Docker and systemd would start a crashed server again while it gets other data.
         found.dismantle()
-        try folder.noteCopies()
+        try folder.store.update { $0.hasCopies = true }
         for server in servers { try server.setOwner() }
         try HistorySwitch.prepare(servers.map { HistorySwitch(.recovery, of: $0) }, history.write)
-        let identity = try folder.prepareNextIdentity(noting: noted(finding, text).line)
+        let begun = try folder.store.update { $0.beginRecovery(noting: noted(finding, text).line) }
+        guard let identity = begun.recovery?.identity else { throw folder.removal }
         for files in servers {
             try HistorySwitch(.recovery, of: files).complete(as: identity)
             try files.forgetMembers()
         }
-        try folder.forgetCopies()
+        try folder.store.update { $0.hasCopies = false }
         try found.forgetRestore()
         try retireLost(at: best.last)
-        try folder.save(spec)
+        try folder.store.update { $0.spec = spec }
         return try start(spec, after: report.last)
     }
 
@@ -292,8 +297,7 @@ struct ManagedRecovery {
         _ spec: EnsembleSpec, after last: Zxid
     ) throws -> ManagedEnsemble {
         try UnusedSuccessors(folder: folder, last: last, output: output).end(with: spec)
-        try folder.adoptNextIdentity()
-        try folder.markBegun()
+        try folder.store.update { $0.finishRecovery() }
         var next = try ManagedEnsemble(spec, in: folder, binary: found.binary)
         do {
             _ = try next.start()
@@ -331,23 +335,20 @@ struct ManagedRecovery {
     /// Puts the files of the lost servers aside, so that no command starts them.
     private func retireLost(at last: Zxid) throws {
         for server in found.spec.servers where isLost(server) {
-            try folder.rememberFormer(server)
+            try folder.store.update { $0.rememberFormer(server) }
             try putAside(server, at: last)
         }
     }
 
     private func putAside(_ server: ServerSpec, at last: Zxid) throws {
         let files = ServerFolder(server, of: found.spec, in: folder.path)
-        if files.ensemblePath != folder.path {
-            // On this machine, a folder with this name keeps the id in memory.
-            try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
-        }
         if files.host.problem == nil {
             try files.putAside(version: last.rawValue)
         } else {
-            try folder.noteLeftover(server.id)
+            try folder.store.update { $0.leftovers.insert(server.id) }
         }
-        try folder.putAside(server.id, version: last.rawValue)
+        try folder.store.putAside(
+            server: server.id, version: last.rawValue, isRemote: files.host.isRemote)
     }
 
     private func isLost(_ server: ServerSpec) -> Bool {

@@ -16,28 +16,27 @@ struct UnusedSuccessors {
     /// An interrupted attempt may have given the same id to another host.
     func begin(_ next: EnsembleSpec, after present: EnsembleSpec) throws {
         let new = next.servers.filter { server in !present.servers.contains { $0.id == server.id } }
-        for old in folder.successors
+        for old in try folder.state.successors
         where new.contains(where: { $0.id == old.id && $0.host != old.host }) {
             putAsideOnHost(ServerFolder(old, of: next, in: folder.path))
         }
-        try folder.noteSuccessors(new, of: next)
+        try folder.store.update {
+            $0.successors = $0.successors.filter { !new.map(\.id).contains($0.id) } + new
+        }
     }
 
     /// Puts aside all noted servers that are not members of `spec`.
     ///
     /// Their ids are never given again. So call it only when no further attempt will choose ids.
     func end(with spec: EnsembleSpec) throws {
-        for server in folder.successors
+        for server in try folder.state.successors
         where !spec.servers.contains(where: { $0.id == server.id }) {
             let files = ServerFolder(server, of: spec, in: folder.path)
             putAsideOnHost(files)
-            if files.ensemblePath != folder.path {
-                // On this machine, a folder with this name keeps the id in memory.
-                try POSIXFileSystem().makeDirectory("\(folder.path)/\(server.id)")
-            }
-            try folder.putAside(server.id, version: last.rawValue)
+            try folder.store.putAside(
+                server: server.id, version: last.rawValue, isRemote: files.host.isRemote)
         }
-        try folder.forgetSuccessors()
+        try folder.store.update { $0.successors = [] }
     }
 
     /// Moves the folder away on its host.

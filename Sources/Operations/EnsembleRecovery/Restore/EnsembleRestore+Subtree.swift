@@ -22,11 +22,13 @@ extension EnsembleRestore {
         }
         let source = try findSource()
         let restoration = source.restoration
-        output.note(source.heading(target: folder?.title ?? servers))
-        if let folder, source.isForeign(to: folder),
+        let found = try folder.map { try ManagedEnsemble($0) }
+        output.note(source.heading(target: found?.state.title ?? servers))
+        if let found { try checkAge(of: source, for: found) }
+        if let state = found?.state, source.isForeign(to: state),
             try await session.getChildren(.root).children.contains(where: { $0 != "zookeeper" })
         {
-            try requireConsent(source, folder)
+            try requireConsent(source, state)
         }
         let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
         if let part = source.partialWarning { output.note(Message(part)) }

@@ -1,6 +1,8 @@
 package import AviaryRecords
+import Backups
 package import DataHistory
 package import Ensembles
+import Formats
 internal import Messages
 internal import Specs
 package import Storage
@@ -39,7 +41,7 @@ package struct EnsembleRestore {
         let source = try findSource()
         var restoration = source.restoration
         restoration.epochOfOthers = RestoredEpochs(in: home, at: WallClock.milliseconds()).latest
-        if let found = try? findEnsemble() {
+        if let found = try isOnlyPlanned ? (try? findEnsemble()) : findEnsemble() {
             try review(source, for: found)
         } else {
             output.show(source.account())
@@ -52,7 +54,7 @@ package struct EnsembleRestore {
         let now = WallClock.milliseconds()
         // No other command starts a server meanwhile.
         let former = try found.exclusively(for: "restore") { found in
-            try found.folder.requireRecovered()
+            try found.folder.state.requireRecovered()
             guard found.isStopped else {
                 throw LauncherError(
                     "\(name) runs. Stop it first: \(run: .down, "--ensemble", name). Or restore "
@@ -63,6 +65,7 @@ package struct EnsembleRestore {
             // Clients may have seen later epochs than those in a backup.
             let epochs = found.servers.compactMap(\.currentEpoch).compactMap { Int32(exactly: $0) }
             restoration.latestEpoch = max(restoration.latestEpoch, Epoch(epochs.max() ?? 0))
+            try restoration.keepOut(found.state.revoked)
             restoration.reachesAllServers = true
             RestoredEpochs(in: home, at: now)
                 .rememberIfPossible(restoration.nextEpoch(at: now), output)
@@ -70,11 +73,11 @@ package struct EnsembleRestore {
                 try restoration.write(to: directories, in: fileSystem, at: now)
             }
             // A new ensemble continues the backup that its spec names.
-            if source.isForeign(to: found.folder), let identity = source.ensemble,
+            if source.isForeign(to: found.state), let identity = source.ensemble,
                 let own = found.spec.backup?.folder.flatMap(Files.resolved),
                 own == Files.resolved(source.name)
             {
-                try found.folder.noteFormerIdentity(identity)
+                try found.folder.store.update { $0.formerIdentities.append(identity) }
             }
             return former
         }
@@ -101,6 +104,7 @@ package struct EnsembleRestore {
                 if: "Apache ZooKeeper is to run an ensemble that was restored before", output)
         }
         if isOnlyPlanned { return }
+        try restoration.keepOut([])
         restored.rememberIfPossible(restoration.nextEpoch(at: now), output)
         for path in paths {
             let directories = DataDirectories(data: Files.absolute(path))
@@ -110,9 +114,9 @@ package struct EnsembleRestore {
     }
 
     /// Writes a moment of a backup for the first server of a new ensemble; returns what it has restored.
-    package static func begin(_ directories: DataDirectories, from path: String, to moment: Moment?)
-        throws -> String
-    {
+    package static func begin(
+        _ directories: DataDirectories, from path: String, to moment: Moment?, revoked: Set<String>
+    ) throws -> String {
         if moment == nil {
             try BackupHistories.requireOne(
                 in: path, of: POSIXFileSystem(), option: "--set restore.from=")
@@ -124,6 +128,7 @@ package struct EnsembleRestore {
         source.tell(about: moment, output)
         var restoration = source.restoration
         restoration.reachesAllServers = true
+        try restoration.keepOut(revoked)
         try restoration.write(to: directories, in: POSIXFileSystem(), at: WallClock.milliseconds())
         let time = restoration.time.map { " of \(HistoryText.time($0))" } ?? ""
         if let warning = source.partialWarning { notes.append(warning) }
@@ -153,8 +158,9 @@ package struct EnsembleRestore {
     }
 
     /// Refuses the data of another ensemble for one that has data, unless the user has allowed it.
-    func requireConsent(_ source: RestoreSource, _ folder: EnsembleFolder) throws {
-        guard source.isForeign(to: folder), !allowsOtherEnsemble else { return }
+    func requireConsent(_ source: RestoreSource, _ state: EnsembleState) throws {
+        let folder = state.folder
+        guard source.isForeign(to: state), !allowsOtherEnsemble else { return }
         let text =
             "\(source.name) belongs to another ensemble, \(source.ensemble ?? ""), and "
             + "\(folder.name) has data of its own. Choose the right ensemble with --ensemble NAME. "
@@ -163,9 +169,36 @@ package struct EnsembleRestore {
         output.note(Message(text))
     }
 
+    /// Refuses a backup that another one has superseded; if the user has named it, this only warns.
+    func checkAge(of source: RestoreSource, for found: ManagedEnsemble) throws {
+        guard let end = source.backupEnd, found.spec.runtime == .ssh, found.spec.backup != nil,
+            !source.isForeign(to: found.state)
+        else { return }
+        let reach = "\(source.name) has nothing from after \(HistoryText.time(end))"
+        // The servers also know of a backup that release 0.2 keeps. This one may have gone on meanwhile.
+        let lead = found.backupReach.map {
+            $0 - max(end, BackupStatus(of: source.name)?.complete ?? 0)
+        }
+        var newer = "The servers have reported a newer backup"
+        if let site = found.state.backupSite, lead ?? 1 > 0,
+            try site.supersedes(source.name, ending: end)
+        {
+            newer = "Since \(HistoryText.time(site.since)), \(site.host) keeps the backup"
+        } else if lead ?? 0 < 60_000 {
+            let doubt = "If another machine has run a supervisor since then, it has a newer backup"
+            if lead == nil { output.note("\(reach). \(doubt)") }
+            return
+        }
+        let text = "\(reach). \(newer). Restore on the machine that has it, or copy it here"
+        guard data == nil, !isOnlyPlanned else { return output.note(Message("warning: " + text)) }
+        throw LauncherError(
+            "\(text). If it is lost, add this folder to your command: \(ShellWord.quoted(source.name))"
+        )
+    }
+
     /// Completes a restore that was interrupted: it may have moved the data that this one reads.
     private func completeInterrupted() {
-        guard var found = try? findEnsemble(), let note = found.folder.openRestoreNote else {
+        guard var found = try? findEnsemble(), let note = found.openRestoreNote else {
             return
         }
         guard !isOnlyPlanned else {
@@ -180,9 +213,10 @@ package struct EnsembleRestore {
 
     /// Says what the ensemble would lose, and refuses what the user has not allowed.
     private func review(_ source: RestoreSource, for found: ManagedEnsemble) throws {
-        if !isOnlyPlanned { try found.folder.requireRecovered() }
-        output.show(source.heading(target: found.folder.title))
-        let isForeign = source.isForeign(to: found.folder)
+        if !isOnlyPlanned { try found.folder.state.requireRecovered() }
+        output.show(source.heading(target: found.state.title))
+        try checkAge(of: source, for: found)
+        let isForeign = source.isForeign(to: found.state)
         var later = LaterWrites()
         // The zxids of two ensembles have nothing to do with each other.
         for files in found.servers where !isForeign && files.host.problem == nil {
@@ -192,11 +226,11 @@ package struct EnsembleRestore {
         output.show(source.account(later))
         guard isForeign || source.ensemble == nil, found.mayHaveZnodes(output) else { return }
         output.show("All present data of \(found.folder.name) is replaced.")
-        try requireConsent(source, found.folder)
+        try requireConsent(source, found.state)
     }
 }
 
-extension EnsembleFolder {
+extension EnsembleState {
     /// The ensemble with its identity, which tells two of one name apart.
     var title: String { "ensemble \(identity ?? name)" }
 }

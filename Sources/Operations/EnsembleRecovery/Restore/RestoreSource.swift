@@ -7,6 +7,7 @@ import Messages
 import ServerHosts
 import Specs
 import Storage
+import SystemCalls
 
 /// The files from which `aviary restore` reads, and their way to a moment.
 struct RestoreSource {
@@ -15,6 +16,8 @@ struct RestoreSource {
     /// The identity of the ensemble that has written the files; nil if they do not name it.
     let ensemble: String?
     private(set) var restoration: Restoration
+    /// Up to when a backup has all writes; nil for other files, and if the moment is before that.
+    private(set) var backupEnd: Int64?
     private var notes: [Message] = []
 
     /// Reads a backup, a data directory, a configuration, or one file.
@@ -35,12 +38,17 @@ struct RestoreSource {
         let identity = BackupFolder.ensemble(of: path, in: POSIXFileSystem())
         try self.init(way.place, named: path, of: identity ?? way.place.ensemble, to: way.moment)
         restoration.latestEpoch = backup.latestEpoch
-        guard case .time(let time)? = moment, restoration.leftOutCount == 0,
-            let complete = BackupStatus(of: path)?.complete
-        else { return }
+        guard restoration.leftOutCount == 0, moment != .zxid(restoration.target) else { return }
         // The status file can be older than the logs.
-        let end = max(complete, restoration.time ?? .min)
-        if time > end { notes.append("The backup has nothing from after \(HistoryText.time(end))") }
+        let complete = BackupStatus(of: path)?.complete
+        let end = max(complete ?? 0, restoration.time ?? 0)
+        if case .time(let time)? = moment {
+            guard time > end else { return }
+            if complete != nil {
+                notes.append("The backup has nothing from after \(HistoryText.time(end))")
+            }
+        }
+        backupEnd = end
     }
 
     private init(_ place: DataPlace, named name: String, of ensemble: String?, to moment: Moment?)
@@ -85,14 +93,19 @@ struct RestoreSource {
         -> RestoreSource
     {
         if let path = found.spec.backup?.folder {
+            if moment == nil, FileStatus(path) == nil, let other = found.backupReport?.elsewhere {
+                throw LauncherError(
+                    "the backup is in \(path) on \(other). Restore on that machine, or copy it here"
+                )
+            }
             // On a new machine, the ensemble is empty, and the backup is that of the lost one.
             let owner = BackupFolder.ensemble(of: path, in: POSIXFileSystem())
-            let isForeign = owner != nil && owner != found.folder.identity
+            let isForeign = owner != nil && owner != found.state.identity
             if moment == nil || isForeign && !found.mayHaveZnodes(output) {
                 return try RestoreSource(path, to: moment, output)
             }
         }
-        guard moment != nil || !found.folder.backups.isEmpty else {
+        guard moment != nil || !found.state.backups.isEmpty else {
             throw LauncherError(
                 .misused,
                 "no backup folder of \(found.folder.name) is known. Name a backup or a data directory; "
@@ -109,7 +122,7 @@ struct RestoreSource {
         func attempt(_ name: String, _ read: () throws -> RestoreSource) {
             do {
                 let source = try read()
-                if !source.isForeign(to: found.folder) { sources.append(source) }
+                if !source.isForeign(to: found.state) { sources.append(source) }
             } catch {
                 problems.append("\n  \(name): \(LauncherError(describing: error))")
             }
@@ -121,7 +134,7 @@ struct RestoreSource {
                 return try RestoreSource(place, named: name, of: place.ensemble, to: moment)
             }
         }
-        for path in found.folder.backups {
+        for path in found.state.backups {
             attempt("the backup") { try RestoreSource(path, to: moment, output) }
         }
         guard let best = sources.max(by: { $0.restoration.target < $1.restoration.target }) else {
@@ -136,9 +149,9 @@ struct RestoreSource {
     }
 
     /// Whether the files are known to be those of another ensemble.
-    func isForeign(to folder: EnsembleFolder) -> Bool {
-        guard let ensemble, let own = folder.identity else { return false }
-        return ensemble != own && !folder.formerIdentities.contains(ensemble)
+    func isForeign(to state: EnsembleState) -> Bool {
+        guard let ensemble, state.identity != nil else { return false }
+        return !state.identities.contains(ensemble)
     }
 
     /// Returns the line that names both ensembles.

@@ -40,6 +40,14 @@ struct StatefulSet: Equatable, Sendable {
     /// The annotations that begin with `aviary/`, without that; a change of them restarts no pod.
     var wishes: [String: String] = [:]
     var graceSeconds = 30
+
+    /// The serial numbers of the chart's value `tls.revoked`.
+    var revoked: Set<String> {
+        Set(
+            (wishes["revoked"] ?? "").split(separator: " ").compactMap {
+                ClientCertificate.serial(String($0))
+            })
+    }
 }
 
 extension StatefulSet {

@@ -154,7 +154,7 @@ struct ContainerTakeover {
             _ = try engine.ask("DELETE", "/containers/\(aside)")
         } else {
             // The new container has the restart policy that the old one had.
-            bringBack(aside, new?["HostConfig"]?["RestartPolicy"])
+            try bringBack(aside, new?["HostConfig"]?["RestartPolicy"])
         }
     }
 
@@ -241,8 +241,13 @@ struct ContainerTakeover {
             try engine.ask("POST", "/containers/\(name)/start")
             try awaitAnswer(place)
         } catch {
-            bringBack(aside, old["HostConfig"]?["RestartPolicy"])
-            throw LauncherError("\(error.description). The old container was started again")
+            let failure = error.description
+            do { try bringBack(aside, old["HostConfig"]?["RestartPolicy"]) } catch {
+                throw LauncherError(
+                    "\(failure). The old container does not run either: \(error.description). "
+                        + "'docker ps --all' lists it as \(name) or \(aside)")
+            }
+            throw LauncherError("\(failure). The old container was started again")
         }
         // Its volumes stay, and belong to the new container.
         _ = try? engine.ask("DELETE", "/containers/\(aside)")
@@ -270,13 +275,12 @@ struct ContainerTakeover {
         throw LauncherError("the new server does not answer")
     }
 
-    private func bringBack(_ aside: String, _ policy: JSONValue?) {
-        if (try? engine.ask("GET", "/containers/\(aside)/json")) != nil {
-            _ = try? engine.ask("DELETE", "/containers/\(name)?force=1")
-            if let policy { try? setRestartPolicy(policy, of: aside) }
-            _ = try? engine.ask("POST", "/containers/\(aside)/rename?name=\(name)")
-        }
-        _ = try? engine.ask("POST", "/containers/\(name)/start")
+    private func bringBack(_ aside: String, _ policy: JSONValue?) throws(LauncherError) {
+        // There may be no new container. If one stays, the rename fails.
+        _ = try? engine.ask("DELETE", "/containers/\(name)?force=1")
+        if let policy { try setRestartPolicy(policy, of: aside) }
+        try engine.ask("POST", "/containers/\(aside)/rename?name=\(name)")
+        try engine.ask("POST", "/containers/\(name)/start")
     }
 
     /// A new container, as the engine's interface wants it.

@@ -1,6 +1,7 @@
 // Allows one takeover at a time to replace the server at a client port of this host.
 
 import Messages
+import ServerHosts
 import SystemCalls
 
 /// A lock that ends with its process.
@@ -8,7 +9,7 @@ import SystemCalls
 /// If a launcher is killed, its service on this host still completes the replacement. The next launcher
 /// waits for that. Otherwise it could start a second server on the same data.
 struct TakeoverLock: ~Copyable {
-    private let descriptor: CInt
+    private let lock: FileLock?
 
     /// Waits for the lock, for at most `seconds`.
     ///
@@ -19,22 +20,16 @@ struct TakeoverLock: ~Copyable {
     }
 
     init(_ path: String, isCreating: Bool, seconds: Double) throws(LauncherError) {
-        var descriptor: CInt = -1
-        let options: Descriptor.Options = isCreating ? [.readWrite, .create] : .readWrite
-        do { descriptor = try Descriptor.open(path, options, mode: 0o600) } catch {
-            if isCreating { throw LauncherError("\(path): \(error)") }
-        }
-        let end = MonotonicClock.seconds() + seconds
-        while descriptor >= 0, !Descriptor.tryLock(descriptor) {
-            guard MonotonicClock.seconds() < end else {
-                Descriptor.close(descriptor)
+        var taken: FileLock?
+        if isCreating || FileLock.holder(of: path) != nil {
+            do { taken = try FileLock(path, seconds: seconds) } catch {
+                throw LauncherError("\(path): \(error)")
+            }
+            guard taken != nil else {
                 throw LauncherError(
                     "another takeover is still replacing it. Type the same again in a minute")
             }
-            MonotonicClock.sleep(milliseconds: 20)
         }
-        self.descriptor = descriptor
+        lock = taken
     }
-
-    deinit { Descriptor.close(descriptor) }
 }

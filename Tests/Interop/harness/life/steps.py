@@ -162,7 +162,7 @@ def restore(world: World) -> bool | None:
 
 
 def restore_backup(world: World) -> None:
-    for words in (["down"], ["restore", world.backup], ["up", "--detach"]):
+    for words in (["down"], ["restore"], ["up", "--detach"]):
         world.do(*words)
     world.start_application()
 
@@ -263,8 +263,27 @@ def two_machines(world: World) -> bool | None:
     assert first.returncode == 0, said
 
 
+def use_standby(world: World) -> bool | None:
+    """The supervisor of another machine takes over. The first machine returns, and must not restore its frozen backup."""
+    if not world.hosts or "backup" not in world.spec:
+        return False
+    complete_backup(world)
+    first, world.aviary = world.aviary, world.new_machine()
+    world.do("attach", world.file, "--key", world.key)
+    world.do("supervise", "--detach")
+    first.switch_off()
+    world.start_application()
+    world.check()
+    complete_backup(world)
+    assert first.status()["backup"]["elsewhere"]
+    world.do("down")
+    code, _, err = first("restore")
+    assert code == 1 and "keeps the backup. Restore on" in err, err
+    restore_backup(world)
+
+
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
-         use_old_copy, two_machines, move_leader, share, revoke, cure)
+         use_old_copy, two_machines, move_leader, share, revoke, cure, use_standby)
 
 
 def live(world: World, count: int) -> None:

@@ -101,6 +101,8 @@ class World:
 
     def new_machine(self) -> Launcher:
         self.machines.append(Launcher(self.folder / f"machine{len(self.machines)}"))
+        if self.hosts:
+            self.machines[-1].own_disk(self.backup)
         return self.machines[-1]
 
     def start_application(self, is_new: bool = False) -> None:

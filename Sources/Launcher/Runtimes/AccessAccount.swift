@@ -39,22 +39,22 @@ package struct AccessAccount: Sendable {
     }
 }
 
-extension EnsembleFolder {
+extension ManagedEnsemble {
     /// Gives the running servers these applications and the revoked certificates; nil if they have them.
     package func changeAccess(
         to wanted: Applications?, isPlan: Bool = false, seconds: Double,
         isInterrupted: @escaping () -> Bool = { false }
     ) async throws -> AccessAccount? {
-        let revoked = CertificateKeeper(self).revoked
-        guard wanted != nil || !revoked.isEmpty, let spec = try load() else { return nil }
-        let census = ClientCensus(of: spec, in: self)
+        let revoked = state.revoked
+        guard wanted != nil || !revoked.isEmpty else { return nil }
+        let census = ClientCensus(of: spec, in: state)
         if census.hasOtherProgram, !isPlan, wanted ?? .off != .off || !revoked.isEmpty {
             throw LauncherError(
                 "some servers run a program that knows neither applications nor revoked certificates, and they admit "
                     ++ "every client. Upgrade them: \(spec.upgrade)")
         }
         let access = EnsembleAccess(
-            try ConnectString(of: spec.servers, in: spec), operatorCredential, of: self)
+            try ConnectString(of: spec.servers, in: spec), state.credential, of: folder)
         do {
             let report = try await AccessChange(
                 access, isPlan: isPlan, seconds: seconds, isInterrupted: isInterrupted

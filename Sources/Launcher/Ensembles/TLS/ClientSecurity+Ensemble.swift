@@ -6,21 +6,22 @@ package import ServerHosts
 package import ServerProbes
 import Specs
 
-extension EnsembleFolder {
+extension ClientSecurity {
     /// The TLS of the launcher's own connections.
     ///
     /// Each connection follows the record. Servers are at most one stage away from it, so all of them
     /// accept that connection, and a session lasts through all rounds of a change.
-    package var security: ClientSecurity {
+    package static func launcher(of folder: EnsembleFolder) -> ClientSecurity {
         var security = ClientSecurity {
-            guard let spec = try load(), spec.tlsStage >= .preferred else { return nil }
+            let state = try folder.state
+            guard let spec = state.spec, spec.tlsStage >= .preferred else { return nil }
             if spec.hasOwnCA {
-                guard let record = try loadAuthority() else { throw lostAuthority }
+                let record = try state.requireAuthority()
                 return try record.current.launcher.clientConfiguration(trusting: record.trusted)
             }
             if let own = try ClientSecurity.ofEnvironment.configuration() { return own }
-            var failure: any Error = removal
-            for server in ServerFolder.all(of: spec, in: path) {
+            var failure: any Error = folder.removal
+            for server in state.serverFolders {
                 do {
                     return try ClientTLS.configuration(
                         server.settings.tls, prefix: "ssl.", in: server.fileSystem)
@@ -28,16 +29,16 @@ extension EnsembleFolder {
             }
             throw failure
         }
-        security.serverNames = { (try? load())?.hostsByClientAddress ?? [:] }
+        security.serverNames = { (try? folder.state.spec)?.hostsByClientAddress ?? [:] }
         return security
     }
 
     /// The same for commands that read and write znodes; where a login is required, as the operator.
-    package var securityOfClients: ClientSecurity {
-        var security = security
-        let servers = (try? load()).map { ServerFolder.all(of: $0, in: path) } ?? []
+    package static func client(of state: EnsembleState) -> ClientSecurity {
+        var security = launcher(of: state.folder)
+        let servers = state.serverFolders
         if servers.contains(where: { $0.requiresOtherLogin || $0.spec.applications != nil }) {
-            security.password = operatorCredential?.authentication
+            security.password = state.credential?.authentication
         }
         return security
     }
@@ -65,6 +66,6 @@ extension ServerFolder {
         let folder = EnsembleFolder(name, home: String(launcherPath.dropLast(name.count + 1)))
         return ProbeAddress(
             host: clientHost, port: server.ports.client,
-            security: spec.runtime == .external ? .ofEnvironment : folder.security)
+            security: spec.runtime == .external ? .ofEnvironment : .launcher(of: folder))
     }
 }

@@ -1,0 +1,86 @@
+import EnsembleDoctor
+import Ensembles
+import Messages
+import Runtimes
+import ServerHosts
+import Specs
+import Supervision
+
+/// What commands do around their own work, and what they say about it.
+struct Upkeep {
+    private let folder: EnsembleFolder
+    private var name: String { folder.name }
+
+    init(_ folder: EnsembleFolder) { self.folder = folder }
+
+    /// Brings the folder up to date for a command that only looks; one that changes takes the lock.
+    func catchUp() throws {
+        _ = try folder.state
+        do {
+            if let note = try SharedRecord(folder).synchronize() { Program.note(note) }
+        } catch { Program.note("warning: " ++ LauncherError(describing: error).message) }
+        _ = folder.store.takeWarning()
+    }
+
+    /// Gives the servers the applications on record, and says what that has changed.
+    @discardableResult
+    func settleAccess(seconds: Double, _ interruption: Interruption) async throws -> AccessAccount?
+    {
+        let ensemble = try ManagedEnsemble(folder)
+        let account = try await ensemble.changeAccess(
+            to: ensemble.spec.applications, seconds: seconds
+        ) { interruption.hasCome }
+        for line in account?.lines ?? [] { Program.note(line) }
+        return account
+    }
+
+    /// Throws if a server serves clients without TLS, although the record forbids that.
+    func requireClosed() throws {
+        guard let open = Doctor.plainPorts(of: try ManagedEnsemble(folder)).first else { return }
+        throw LauncherError("\(open.text). Type: \(open.remedy)" as Message)
+    }
+
+    /// Gives the ensemble its record if it has none, for a command whose own result must stay.
+    func noteNewRecord() {
+        do {
+            if let note = try SharedRecord(folder).begin() { Program.note(note) }
+        } catch {
+            Program.note(
+                "warning: only this machine has the record of \(name): "
+                    ++ LauncherError(describing: error).message)
+        }
+    }
+
+    /// Does what `adjustSupervisor` does, for a command whose own result must stay.
+    func noteOrAdjustSupervisor() {
+        do { try adjustSupervisor() } catch {
+            Program.note(LauncherError(describing: error).message)
+        }
+    }
+
+    /// Starts or ends the supervisor in the background, as the record says.
+    func adjustSupervisor() throws {
+        // The command itself reports a state that cannot be read.
+        guard let ensemble = try? ManagedEnsemble(folder) else { return }
+        let spec = ensemble.spec
+        if spec.supervise == false { SupervisorProcess.stop(folder) }
+        if !spec.isSupervised { ensemble.removeHeartbeat() }
+        if let process = SupervisorProcess(folder), let lost = process.lostProgram {
+            guard process.isBackground else {
+                return Program.note(
+                    "The supervisor's program \(lost) is gone. Give it this one: "
+                        ++ "\(run: .supervise, "--install")")
+            }
+            let pid = try SupervisorProcess.start(folder, binary: Program.path)
+            Program.note(
+                "The supervisor's program \(lost) is gone. A new one runs (process \(pid)).")
+        }
+        guard spec.isSupervised, SupervisorProcess(folder) == nil,
+            ensemble.supervisorElsewhere == nil, !ensemble.isStopped
+        else { return }
+        let pid = try SupervisorProcess.start(folder, binary: Program.path)
+        Program.note(
+            "A supervisor looks after \(name) (process \(pid)). To start it at each boot: "
+                ++ "\(run: .supervise, "--install")")
+    }
+}
