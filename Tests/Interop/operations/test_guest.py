@@ -71,6 +71,8 @@ def test_the_server_waits_for_its_volume(machine):
     assert trees.create(machine.attach(is_new=True), "/a") == "/a"
     assert "log.1" in machine.do(f"ls {DATA}/version-2")
     assert "version-2" not in machine.do(f"mount --bind / /mnt; ls /mnt{DATA}")
+    machine.do(r"printf '[Unit]\nRequiresMountsFor=/srv\n' >/run/typed; SYSTEMD_EDITOR='cp /run/typed' script -qec 'systemctl edit zookeeper' /dev/null")
+    assert {DATA, "/srv"} <= set(machine.do("systemctl show zookeeper --property RequiresMountsFor --value | cat").split())
 
 
 def content(path):

@@ -59,7 +59,9 @@ def test_backup_outlives_its_namespace(cluster: Namespace, tmp_path: pathlib.Pat
         eventually(lambda: set(tmp_path.rglob("*.tar")) - known, 120, "an object", 1)
         clone = install({"to": moment}, {"replicaCount": 1, "tls": {"revoked": ["abc1"]}})
         clone.wait_members(1)
-        assert "restore" in clone.aviary(0, "history", "/zookeeper/access"), "the restore must revoke before the server starts"
+        clone.aviary(0, "cli", "create", "/served")
+        epochs = [int(clone.aviary(0, "cli", "stat", path).split()[2], 16) >> 32 for path in ("/zookeeper/access", "/served")]
+        assert epochs[0] < epochs[1], "the restore must revoke before the server starts"
         answer = clone.ask(0, "/early", "/late")
         assert (answer["/early"], answer["/late"]) == ("kept", None) and cluster.namespace not in answer["config"]
         original, other = (each.get("configmap", f"{each.name}-ensemble")["data"]["identity"] for each in (cluster, clone))

@@ -125,6 +125,18 @@ def test_applications_get_their_subtrees_and_secrets(cluster: Namespace, tmp_pat
                180, "the backup", 2)
 
 
+def test_the_cures_work_on_a_full_tree(cluster: Namespace) -> None:
+    def upgrade(applications: dict, *revoked: str) -> None:
+        cluster.helm({"replicaCount": 1, "tls": {"auto": True, "revoked": revoked}, "config": {"aviary.memoryLimitMb": 16}, "applications": applications})
+        wanted = {"version": 1, "applications": applications, "pending": [], "revoked": list(revoked)}
+        eventually(lambda: json.loads(cluster.aviary(0, "cli", "get", "/zookeeper/access")) == wanted, 180, "the policy", 1)
+    upgrade({"shop": {"path": "/shop"}, "bank": {"path": "/bank"}})
+    fill = 'for size in 100000 10000 1000 1; do while aviary cli create -s /shop/ "$(printf %0${size}d 0)" 2>&1; do :; done; done'
+    assert cluster.kubectl("exec", cluster.pod(0), "--", "sh", "-c", fill).count("Created") > 15
+    upgrade({"shop": {"path": "/shop", "quota": {"znodes": 5}}}, "abc1")
+    eventually(lambda: "countHardLimit=5" in cluster.aviary(0, "cli", "get", "/zookeeper/quota/shop/zookeeper_limits"), 60, "the quota", 1)
+
+
 def test_the_secret_of_an_application_is_renewed(cluster: Namespace) -> None:
     def certificate() -> str:
         return cluster.get("secret", f"{cluster.name}-app-shop")["data"]["client.pem"]
