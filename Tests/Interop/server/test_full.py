@@ -292,13 +292,13 @@ def test_without_purging_nothing_goes_and_the_advice_works(make_server):
 
 
 @pytest.mark.machine
-def test_a_restart_frees_the_records_of_deleted_znodes(groups, make_ensemble):
+def test_a_restart_frees_the_records_of_deleted_znodes(groups, make_ensemble, tmp_path):
     with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0}), groups) as ensemble:
         session = ensemble.leader().session(io_timeout=60)
         count = fill(session, size=0)
         repeat(session, zkwire.DELETE, [zkwire.Out().string(f"/queue/{number:010}").int(-1).bytes() for number in range(count)], 200)
         before = Filler(session, "/").fill(locks=False)
-        eventually(lambda: "aviary roll" in ensemble.leader().log, 90, "the advice")
+        eventually(lambda: "frees: aviary roll" in Launcher(tmp_path)("doctor", ensemble.addresses, "--json")[1], 60, "the advice", every=1)
         for server in ensemble:
             server.kill()
             server.start()
