@@ -26,28 +26,28 @@ services:
   zoo2:
     <<: *server
     hostname: zoo2
-    profiles: [more]
+    profiles: [more, three]
     environment: {<<: *environment, ZOO_MY_ID: "2", AVIARY_JOIN: "zoo2:2888:3888;2181"}
     ports: ["127.0.0.1:2182:2181"]
     volumes: ["data2:/data", "shared:/shared"]
   zoo3:
     <<: *server
     hostname: zoo3
-    profiles: [more]
+    profiles: [more, three]
     environment: {<<: *environment, ZOO_MY_ID: "3", AVIARY_JOIN: "zoo3:2888:3888;2181"}
     ports: ["127.0.0.1:2183:2181"]
     volumes: ["data3:/data", "shared:/shared"]
   zoo4:
     <<: *server
     hostname: zoo4
-    profiles: [more]
+    profiles: [more, five]
     environment: {<<: *environment, ZOO_MY_ID: "4", AVIARY_JOIN: "zoo4:2888:3888;2181"}
     ports: ["127.0.0.1:2184:2181"]
     volumes: ["data4:/data", "shared:/shared"]
   zoo5:
     <<: *server
     hostname: zoo5
-    profiles: [more]
+    profiles: [more, five]
     environment: {<<: *environment, ZOO_MY_ID: "5", AVIARY_JOIN: "zoo5:2888:3888;2181"}
     ports: ["127.0.0.1:2185:2181"]
     volumes: ["data5:/data", "shared:/shared"]

@@ -49,7 +49,7 @@ def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, re
     client.start(60)
     request.addfinalizer(client.stop)
     client.create("/lock", ephemeral=True)
-    five = grow.replace("zoo2 zoo3", "zoo4 zoo5").replace("scale 3", "scale 5")
+    five = grow.replace("zoo2 zoo3", "zoo4 zoo5").replace("scale 3", "scale 5").replace("three", "five")
     for recipe, count in ((grow, 3), (five, 5), (shrink, 3), (five, 5), (shrink, 3), (back_up, 3), (upgrade, 3)):
         print(shell(recipe))
         client.retry(client.sync, "/")
@@ -59,6 +59,10 @@ def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, re
     client.create("/precious", b"kept")
     eventually(lambda: "created" in shell("docker compose exec backup aviary history /precious --data /backup"), 60, "the backup", 1)
     client.stop()
+    shell("docker compose down")
+    assert ":new" not in shell("docker compose --profile '*' ps")
+    shell("docker compose up -d --wait")
+    assert sorted(shell("docker compose --profile '*' ps --services").split()) == ["backup", "zoo1", "zoo2", "zoo3"]
 
     # The first server loses its volume while the others are away.
     shell("docker compose stop zoo1 zoo2 zoo3; docker compose run --rm zoo1 sh -c 'rm -r /data/*'; docker compose up -d --force-recreate zoo1")
