@@ -28,13 +28,14 @@ package struct AccessAccount: Sendable {
         ]
             + (report.unowned.isEmpty
                 ? [] : ["Without an owner, and open to all applications: \(list(report.unowned))"])
-            + gaps
+            + report.harms.prefix(20).map { "Warning: " + $0 } + gaps
     }
 
     package var json: JSONValue {
         .fields([
             "znodes": .integer(report.total), "shutOut": .list(shutOut.map(JSONValue.string)),
             "unowned": .list(report.unowned.map(JSONValue.string)),
+            "warnings": .list(report.harms.map(JSONValue.string)),
         ])
     }
 }

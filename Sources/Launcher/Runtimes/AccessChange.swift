@@ -22,10 +22,14 @@ package final class AccessChange {
         package var otherCount = 0
         /// Open subtrees that belong to no application.
         package var unowned: [String] = []
+        /// What applications can no longer do, a sentence each.
+        package var harms: [String] = []
 
         package var total: Int { counts.values.reduce(otherCount, +) }
         package var hasChanges: Bool { isPolicyNew || total > 0 }
     }
+
+    private typealias Visit = (isChanged: Bool, children: [Path], stat: Stat?)
 
     private static let countAtOnce = 256
 
@@ -177,8 +181,11 @@ package final class AccessChange {
         for ancestor in ancestors {
             for path in try await children(of: ancestor).sorted().prefix(1000)
             where !known.contains(path) {
-                let acl = try await step { try? await $0.getACL(path).acl } ?? []
-                if acl.contains(where: { $0.identity == .anyone }) {
+                guard let found = try await step({ try? await $0.getACL(path) }) else { continue }
+                if found.stat.ephemeralOwner != 0 {
+                    report.harms.append(
+                        "\(path) is ephemeral, and no application can create it again")
+                } else if found.acl.contains(where: { $0.identity == .anyone }) {
                     report.unowned.append(path.description)
                 }
             }
@@ -187,39 +194,40 @@ package final class AccessChange {
 
     /// Gives znodes the ACLs of a rule, and returns how many had others.
     private func rewrite(
-        _ tops: [Path], descending: Bool = true, by rule: @escaping @Sendable ([ACL]) -> [ACL]
+        _ tops: [Path], descending: Bool = true, by rule: @escaping @Sendable ([ACL]) -> [ACL],
+        visited: (Stat) -> Void = { _ in }
     ) async throws -> Int {
         var (left, count) = (tops, 0)
-        let visit:
-            @Sendable (Path, ZooKeeperClient) async throws -> (isChanged: Bool, children: [Path]) =
-                { [isPlan] path, client in
-                    do throws(ZooKeeperError) {
-                        let found = try await client.getACL(path), wanted = rule(found.acl)
-                        if wanted != found.acl, !isPlan {
-                            _ = try await client.setACL(
-                                path, acl: wanted, version: found.stat.aversion)
-                        }
-                        let names =
-                            descending && found.stat.numChildren > 0
-                            ? try await client.getChildren(path).children : []
-                        return (wanted != found.acl, names.map(path.appending))
-                    } catch {
-                        guard error.code == .noNode else { throw error }
-                        return (false, [])
+        let visit: @Sendable (Path, ZooKeeperClient) async throws -> Visit =
+            { [isPlan] path, client in
+                do throws(ZooKeeperError) {
+                    let found = try await client.getACL(path), wanted = rule(found.acl)
+                    if wanted != found.acl, !isPlan {
+                        _ = try await client.setACL(
+                            path, acl: wanted, version: found.stat.aversion)
                     }
+                    let names =
+                        descending && found.stat.numChildren > 0
+                        ? try await client.getChildren(path).children : []
+                    return (wanted != found.acl, names.map(path.appending), found.stat)
+                } catch {
+                    guard error.code == .noNode else { throw error }
+                    return (false, [], nil)
                 }
+            }
         while !left.isEmpty {
             let some = Array(left.suffix(AccessChange.countAtOnce))
             left.removeLast(some.count)
             let visits = try await step { client in
-                try await withThrowingTaskGroup(of: (isChanged: Bool, children: [Path]).self) {
+                try await withThrowingTaskGroup(of: Visit.self) {
                     group in
                     for path in some { group.addTask { try await visit(path, client) } }
-                    var all: [(isChanged: Bool, children: [Path])] = []
+                    var all: [Visit] = []
                     for try await each in group { all.append(each) }
                     return all
                 }
             }
+            visits.compactMap(\.stat).forEach(visited)
             count += visits.count(where: \.isChanged)
             left += visits.flatMap(\.children)
         }
@@ -253,6 +261,7 @@ package final class AccessChange {
         let text =
             "count=-1,bytes=-1=;byteHardLimit=\(quota.bytes ?? -1);countHardLimit=\(quota.znodes ?? -1)"
         try await create(application.quotaFolder, acl: ACL.readOnly)
+        let countBefore = report.otherCount
         try await step { client in
             let stored = try await client.exists(limits) == nil ? nil : await client.getData(limits)
             guard stored?.data != Array(text.utf8) else { return }
@@ -266,6 +275,35 @@ package final class AccessChange {
         }
         // The servers count the subtree when this znode appears.
         try await create(application.quotaFolder.appending("zookeeper_stats"), acl: ACL.readOnly)
+        guard report.otherCount > countBefore else { return }
+        let used = try await usage(of: application)
+        for (unit, used, limit) in [
+            ("znodes", used.znodes, quota.znodes), ("bytes", used.bytes, quota.bytes),
+        ] {
+            guard let limit, used >= limit else { continue }
+            report.harms.append(
+                "\(application.name) has \(used) \(unit) and a quota of \(limit), so it cannot grow"
+            )
+        }
+    }
+
+    /// Returns the servers' count of a subtree; before its first quota, this counts by itself.
+    private func usage(of application: Application) async throws -> (znodes: Int, bytes: Int) {
+        let stats = application.quotaFolder.appending("zookeeper_stats")
+        let data = try await step {
+            try await $0.exists(stats) == nil ? nil : await $0.getData(stats).data
+        }
+        let numbers = String(decoding: data ?? [], as: UTF8.self).split { !$0.isNumber }.compactMap
+        { Int($0) }
+        if numbers.count >= 2 { return (numbers[0], numbers[1]) }
+        var used = (znodes: 0, bytes: 0)
+        _ = try await rewrite(
+            [application.path], by: { $0 },
+            visited: {
+                used.znodes += 1
+                used.bytes += Int($0.dataLength)
+            })
+        return used
     }
 }
 

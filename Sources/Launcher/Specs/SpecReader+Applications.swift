@@ -9,9 +9,12 @@ extension Applications {
     package init(spec text: String) throws(LauncherError) {
         var reader = SpecReader()
         guard let found = reader.applications(try? YAMLParser.parse(text)),
-            reader.problems.isEmpty
+            reader.problems.allSatisfy({ $0.severity == .warning })
         else {
-            throw LauncherError(.wrong, reader.problems.first?.message ?? "applications is no YAML")
+            throw LauncherError(
+                .wrong,
+                reader.problems.first { $0.severity == .error }?.message
+                    ?? "applications is no YAML")
         }
         self = found
     }
@@ -64,9 +67,16 @@ extension SpecReader {
         let values = fields(
             node, of: "the application \(name)", known: SpecForm.application.names)
         if values["path"] == nil { note("\(name) needs a path, as in {path: /\(name)}", at: node) }
-        let (subjects, logins) = (
-            texts(values["certificate"], "certificate"), texts(values["login"], "login")
-        )
+        let subjects = texts(values["certificate"], "certificate").map(Self.subject)
+        let logins = texts(values["login"], "login")
+        for (key, words) in [("certificate", subjects), ("login", logins)] {
+            guard let node = values[key], let word = words.first(where: { $0.contains("*") }) else {
+                continue
+            }
+            note(
+                "\(word) is no pattern: it matches only this very name", at: node,
+                severity: .warning)
+        }
         if let node = values["certificate"],
             subjects.contains(where: {
                 !$0.contains("=") || $0.hasPrefix("/") || $0.contains(" = ")
@@ -74,7 +84,7 @@ extension SpecReader {
             })
         {
             note(
-                "certificate is a subject without spaces between its parts, as in \"CN=\(name),O=Example\"",
+                "certificate is a subject without spaces between its parts, as in \"CN=\(name),O=Example\", or the whole line of 'openssl x509 -noout -subject'",
                 at: node)
         }
         let limits =
@@ -92,7 +102,31 @@ extension SpecReader {
                 at: node)
             return nil
         }
+        if path.description.contains("*") || path.description.contains(",/") {
+            note(
+                "\(path) is one znode with all below it, and no pattern or list", at: node,
+                severity: .warning)
+        }
         return Application(name, path: path, subjects: subjects, logins: logins, quota: quota)
+    }
+
+    /// Returns a subject as servers write it, also from the forms in which openssl prints it.
+    private static func subject(_ text: String) -> String {
+        let isPrinted = text.hasPrefix("subject=")
+        let name = text.trimmingPrefix("subject=").drop { $0 == " " }
+        // A quoted value can have commas. Without the prefix, `A=b, C=d` does not show its order.
+        let hasSpaces = name.replacing("\\, ", with: "").contains(", ")
+        guard !name.contains("\""), isPrinted || !hasSpaces || name.contains(" = ") else {
+            return String(name)
+        }
+        let separator = name.hasPrefix("/") ? "/" : hasSpaces ? ", " : ","
+        let parts = name.split(separator: separator).map { part in
+            let key = part.prefix { $0 != "=" && $0 != " " }
+            let isKnown = ["cn", "o", "ou", "c", "l", "st", "dc", "uid"].contains(key)
+            let rest = part.dropFirst(key.count).replacing(" = ", with: "=", maxReplacements: 1)
+            return (isKnown && rest.hasPrefix("=") ? key.uppercased() : String(key)) + rest
+        }
+        return (separator == "," ? parts : parts.reversed()).joined(separator: ",")
     }
 
     /// Reads one text, or a list of them.

@@ -1,5 +1,5 @@
 import Configuration
-import Ensembles
+package import Ensembles
 import Messages
 import Runtimes
 import ServerHosts
@@ -36,6 +36,18 @@ extension Doctor {
                 "some servers do not follow the applications or the revoked certificates on record",
                 remedy: "\(census.hasOtherProgram ? spec.upgrade : Remedy(.apply))")
         ]
+    }
+
+    /// Finds changed quotas, and changed ACLs above the applications' subtrees.
+    package static func drift(of ensemble: ManagedEnsemble) async -> [Finding] {
+        guard ensemble.spec.hasApplications, !ensemble.isChanging else { return [] }
+        var text = "the ACLs or quotas differ from those that the applications on record need"
+        do {
+            let change = try await ensemble.changeAccess(
+                to: ensemble.spec.applications, isPlan: true, seconds: 5)
+            if change == nil { return [] }
+        } catch { text = "the ACLs and quotas of the applications cannot be checked: \(error)" }
+        return [Finding("access-differs", .warning, text, remedy: "\(run: .apply)")]
     }
 
     /// The finding after a restore from an ensemble that had applications.

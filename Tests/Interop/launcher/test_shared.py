@@ -325,3 +325,23 @@ def test_a_certificate_is_listed_as_revoked_only_when_the_servers_refuse_it(site
     assert state() == "still accepted"
     site.do("apply")
     assert state() == "revoked" and site.refuses(shop, "/shop")
+
+
+def test_the_plan_names_harm_and_the_rules_hold_after_a_restore(site, kazoo):
+    site.keys["servers"] = 1
+    shop, _ = site.up()
+    client = kazoo(site.all[0], **shop)
+    client.create("/controller", ephemeral=True)
+    moment = client.create("/shop/a/b", b"12345", makepath=True, include_data=True)[1].czxid
+    spec = site.spec({"shop": {"path": "/shop", "quota": {"znodes": 2, "bytes": 4}}})
+    harms = ["/controller is ephemeral, and no application can create it again", "shop has 3 znodes and a quota of 2, so it cannot grow",
+             "shop has 5 bytes and a quota of 4, so it cannot grow"]
+    assert site.json("plan", spec, code=2)["applications"]["warnings"] == site.json("apply", spec)["applications"]["warnings"] == harms
+    site.do("restore", "--to", hex(moment), "--path", "/")
+    with pytest.raises(NoAuthError):
+        client.create("/other")
+    assert "access-differs" not in site.findings()
+    site.do("cli", "setAcl", "/", "world:anyone:cdrwa")
+    assert "ACLs or quotas differ" in site.findings()["access-differs"]
+    site.do("apply")
+    assert "access-differs" not in site.findings()

@@ -2,6 +2,7 @@
 
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Foundation
 import ServerHosts
 import Testing
@@ -145,4 +146,23 @@ func `a mistake is shown at its position`(text: String, place: String, word: Str
     let off = "config: {admin.enableServer: false}\nservers:\n  - {id: 1, ports: {client: 8080}}\n"
     #expect(parse(off).spec != nil)
     #expect(parse("servers:\n  - {id: 1, ports: {client: 8080}}\n").spec == nil)
+}
+
+@Test(arguments: [
+    "CN=solr,O=A b", "subject=CN=solr,O=A b", "subject=O = A b, CN = solr",
+    "subject=O=A b, CN=solr",
+    "subject= /O=A b/CN=solr", "O = A b, CN = solr", "cn=solr,o=A b",
+])
+func `a subject can be written as openssl prints it`(text: String) {
+    let (spec, problems) = parse(
+        "servers: 1\napplications: {a: {path: /a, certificate: '\(text)'}}")
+    #expect(spec?.applications?["a"]?.subjects == ["CN=solr,O=A b"] && problems.isEmpty)
+}
+
+@Test(arguments: [
+    "path: /a/*", "path: '/a,/b'", "path: /a, certificate: CN=*.a", "path: /a, login: a/*",
+])
+func `a wildcard in an application gets a warning`(keys: String) {
+    #expect(
+        parse("servers: 1\napplications: {a: {\(keys)}}").problems.map(\.severity) == [.warning])
 }

@@ -83,9 +83,21 @@ struct RestoreCommand: AsyncParsableCommand {
             }
         }
         try await client.perform { session, chroot in
-            try await restore.restoreSubtree(
-                Path(path), through: session, chroot, with: client.addresses().description,
-                of: client.ownFolder, progress: ReadingLine.show)
+            var failure: (any Error)?
+            do {
+                try await restore.restoreSubtree(
+                    Path(path), through: session, chroot, with: client.addresses().description,
+                    of: client.ownFolder, progress: ReadingLine.show)
+            } catch { failure = error }
+            // The ACLs of that moment can be open, also after a restore that has stopped half way.
+            if !isOnlyPlanned, let folder = client.ownFolder,
+                try folder.state.spec?.hasApplications == true
+            {
+                do { try await Upkeep(folder).settleAccess(seconds: 30, Interruption()) } catch {
+                    failure = failure ?? error
+                }
+            }
+            if let failure { throw failure }
         }
     }
 }

@@ -36,6 +36,10 @@ struct DoctorCommand: AsyncParsableCommand {
             if fix, try found.repair(findings, report: { Program.note("fixing: \($0)") }) {
                 findings = try Doctor.examine(found, in: home)
             }
+            // This needs a session, so it waits until the errors are mended.
+            if !findings.contains(where: { $0.severity == .error }) {
+                findings += await Doctor.drift(of: found)
+            }
             try FindingText(findings).show(output)
         }
     }
