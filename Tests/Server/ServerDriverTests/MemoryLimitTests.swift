@@ -44,6 +44,12 @@ struct MemoryLimitTests {
         #expect((2200..<2400).contains(use(100, all: 300).free >> 20))
     }
 
+    @Test func `the end of a backlog trims once`() {
+        var watch = MemoryWatch()
+        let trims = [5, 0, 500, 5, 0, 0].map { watch.wantsTrim(unsent: $0 << 20) }
+        #expect(trims == [false, false, false, false, true, false])
+    }
+
     @Test func `a server without room trims again, although it does not grow`() {
         var watch = MemoryWatch()
         let trims = (0..<5).map { _ in watch.wantsTrim(at: use(7200, all: 7200)) }

@@ -26,7 +26,7 @@ final class HostedClients: ClientEventSink {
     private var closing: [HostedClient] = []
     private var closesLeft = HostedClients.closedPerTurn
     private static let outputSizeMax = 512 << 20
-    private var outputBound = OutputBound(sizeMax: HostedClients.outputSizeMax)
+    private(set) var outputBound = OutputBound(sizeMax: HostedClients.outputSizeMax)
     private var handshakeFailures = HandshakeFailures()
 
     init(of host: ReplicaHost) {

@@ -23,6 +23,15 @@ struct MemoryWatch {
     /// The lowest use, and the number of measurements, since the last trim.
     private var lowest = 0, count = 0
 
+    private var hadBacklog = false
+
+    /// Returns whether a large backlog of answers has just ended; the allocator may keep its memory.
+    mutating func wantsTrim(unsent: Int) -> Bool {
+        let hasEnded = hadBacklog && unsent < 1 << 20
+        hadBacklog = !hasEnded && (hadBacklog || unsent > 32 << 20)
+        return hasEnded
+    }
+
     /// Returns whether the allocator should give back what a burst has left.
     mutating func wantsTrim(at use: MemoryUse) -> Bool {
         (lowest, count) = (min(lowest, use.own), count + 1)

@@ -41,6 +41,10 @@ extension RunningServer {
             adoptMemoryLimit(host)
             host.tell { $0.reload(settings(), $1) }
         }
+        if memoryWatch.wantsTrim(unsent: host.clients.outputBound.size) {
+            // The threads of the sockets may not have freed their buffers yet.
+            host.loop.scheduleTask(in: .seconds(3)) { aviary_release_idle_memory() }
+        }
         if memoryWatch.wantsTrim(at: use) {
             aviary_release_idle_memory()
             use = limit.use() ?? use
