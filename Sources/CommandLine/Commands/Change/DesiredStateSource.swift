@@ -185,8 +185,8 @@ struct DesiredStateSource {
     }
 
     /// Deletes the record of a change that was interrupted after its last step.
-    func finish() {
-        if case .local(let folder) = ensemble { try? ManagedEnsemble(folder).finishChange(wanted) }
+    func finish() throws {
+        if case .local(let folder) = ensemble { try ManagedEnsemble(folder).finishChange(wanted) }
     }
 
     /// The command that continues an interrupted change.

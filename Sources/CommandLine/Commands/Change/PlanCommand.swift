@@ -60,7 +60,7 @@ struct PlanCommand: AsyncParsableCommand {
                 to: source.wanted.applications, isPlan: true, seconds: options.timeout)
             // No step is left of the interrupted change: delete its record.
             let hasChanges = !plan.entries.isEmpty || !source.edits.isEmpty || access != nil
-            if spec == nil, !hasChanges, plan.obstacle == nil { source.finish() }
+            if spec == nil, !hasChanges, plan.obstacle == nil { try source.finish() }
             var lines = source.edits.isEmpty ? [] : ["\(name): \(source.edits.text)"]
             lines += access?.lines ?? []
             if lines.isEmpty || !plan.entries.isEmpty || plan.obstacle != nil {

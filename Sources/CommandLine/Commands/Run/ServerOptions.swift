@@ -32,7 +32,11 @@ struct ServerOptions: ParsableArguments {
             let id = server.server.id
             // Without the hold, a supervisor would replace a paused server.
             if signal == .stop, try ServerProcess(server).signal(.probe) {
-                try found.folder.store.update { $0.holds[id] = .paused }
+                do { try found.folder.store.update { $0.holds[id] = .paused } } catch {
+                    // The update is in force if only its second copy has failed.
+                    guard try found.folder.state.holds[id] == .paused else { throw error }
+                    Program.note("warning: " ++ LauncherError(describing: error).message)
+                }
             }
             if try !ServerProcess(server).signal(signal) {
                 missed.append(id)

@@ -17,6 +17,7 @@ package final class StateStore: Sendable {
     private let say: @Sendable (String) -> Void
     /// Saves the decoding while no file changes.
     private let lastReading = Mutex<StateReading?>(nil)
+    private let hasWarned = Mutex(false)
     /// Why the last synchronization has left copies of the record behind.
     let unshared = Mutex<[String]>([])
 
@@ -132,10 +133,14 @@ package final class StateStore: Sendable {
 
     /// Replaces damaged files by their copies, and completes an interrupted update.
     ///
-    /// Readers do not need that, so a full disk is no failure here.
+    /// Readers do not need that, so a full disk only causes one warning.
     func heal() throws {
         let reading = try reading()
-        if !reading.isSettled, reading.state.spec != nil { try? commit(\.texts) }
+        guard !reading.isSettled, reading.state.spec != nil else { return }
+        do { try commit(\.texts) } catch {
+            guard !hasWarned.withLock({ exchange(&$0, with: true) }) else { return }
+            say("aviary cannot repair the files in \(folder.path): \(LauncherError(describing: error).description)")
+        }
     }
 
     /// Gives the files of this folder the texts that `change` returns.
