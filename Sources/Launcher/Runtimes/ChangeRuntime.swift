@@ -1,11 +1,11 @@
 // The one switch that makes the runtime of a change.
 
-import AviaryClient
+package import AviaryClient
 import AviaryRecords
 import EnsemblePlan
 package import Ensembles
 import Reconciler
-import Specs
+package import Specs
 import SystemCalls
 
 /// A real runtime with all that a change needs beside it: a store, sessions, a lock and advice.
@@ -71,7 +71,7 @@ package enum ChangeTarget {
 
 extension ConnectString {
     /// Creates a list of the client addresses of these servers.
-    init(of servers: [ServerSpec], in spec: EnsembleSpec) throws {
+    package init(of servers: [ServerSpec], in spec: EnsembleSpec) throws {
         let places = Set(
             servers.map { server in
                 let host = spec.clientHost(of: server)

@@ -22,12 +22,12 @@ extension EnsembleSpec {
     }
 
     /// Returns a sentence about these zones; nil without zones.
-    package func zoneSummary(down: Set<Int> = []) -> String? {
+    package func zoneSummary(down: Set<Int> = [], of unit: String = "zone") -> String? {
         guard !zones.isEmpty else { return nil }
         let critical = criticalZones(down: down)
         return critical.isEmpty
-            ? "The ensemble survives the loss of any one zone"
-            : "The loss of zone \(critical.joined(separator: " or ")) would stop the ensemble"
+            ? "The ensemble survives the loss of any one \(unit)"
+            : "The loss of \(unit) \(critical.joined(separator: " or ")) would stop the ensemble"
     }
 
     /// The zone for a further server: the one with the fewest voters.

@@ -23,6 +23,7 @@ extension Applications {
 extension SpecReader {
     /// The leader looks through all of them for each new znode.
     static let applicationCountMax = 100
+    private static let pathCountMax = 300
 
     mutating func applications(_ node: YAMLNode?) -> Applications? {
         guard let node else { return nil }
@@ -43,7 +44,7 @@ extension SpecReader {
         for entry in entries {
             guard let new = application(entry.key, entry.value) else { continue }
             if let other = all.first(where: {
-                $0.path.isWithin(new.path) || new.path.isWithin($0.path)
+                $0.paths.contains(where: new.owns) || new.paths.contains(where: $0.owns)
             }) {
                 note(
                     "the paths of \(other.name) and \(new.name) overlap. Give each a subtree of its own",
@@ -53,7 +54,18 @@ extension SpecReader {
                     "\(other.name) and \(new.name) have the same certificate or login",
                     at: entry.value)
             }
+            for name in new.reads where !entries.contains(where: { $0.key == name }) {
+                note(
+                    "\(new.name) reads \(name), which is the name of no application",
+                    at: entry.value)
+            }
             all.append(new)
+            guard all.reduce(0, { $0 + $1.paths.count }) <= Self.pathCountMax else {
+                note(
+                    "all applications together have at most \(Self.pathCountMax) paths",
+                    at: entry.value)
+                return nil
+            }
         }
         return .only(all.sorted { $0.name < $1.name })
     }
@@ -66,7 +78,9 @@ extension SpecReader {
         }
         let values = fields(
             node, of: "the application \(name)", known: SpecForm.application.names)
-        if values["path"] == nil { note("\(name) needs a path, as in {path: /\(name)}", at: node) }
+        if values["path"] == nil, values["reads"] == nil {
+            note("\(name) needs a path, as in {path: /\(name)}", at: node)
+        }
         let subjects = texts(values["certificate"], "certificate").map(Self.subject)
         let logins = texts(values["login"], "login")
         for (key, words) in [("certificate", subjects), ("login", logins)] {
@@ -92,22 +106,37 @@ extension SpecReader {
         let quota = Application.Quota(
             znodes: integer(limits["znodes"], "znodes", in: 1...Int(Int32.max)),
             bytes: size(limits["bytes"]))
-        guard let node = values["path"], let path = text(node, "path").map({ Path($0) }) else {
-            return nil
+        var paths: [Path] = []
+        for path in texts(values["path"], "path").map({ Path($0) }) {
+            guard isSubtree(path, of: name, at: values["path"] ?? node) else { return nil }
+            if let other = paths.first(where: { $0.isWithin(path) || path.isWithin($0) }) {
+                note("the paths \(other) and \(path) overlap. Keep the shorter one", at: node)
+            }
+            paths.append(path)
         }
+        let reads = texts(values["reads"], "reads")
+        if reads.contains(name) {
+            note("reads names other applications, not \(name) itself", at: node)
+        }
+        return Application(
+            name, paths: paths, reads: reads, subjects: subjects, logins: logins, quota: quota)
+    }
+
+    private mutating func isSubtree(_ path: Path, of name: String, at node: YAMLNode) -> Bool {
         guard path.isValid, path != .root, !path.isWithin("/zookeeper"), path.bytes.count <= 1000
         else {
             note(
-                "path must be like /\(name): below /, outside /zookeeper, and without a last slash",
+                "path must be like /\(name): below /, outside /zookeeper, and without a last slash. Several paths are a list: [/a, /b]",
                 at: node)
-            return nil
+            return false
         }
         if path.description.contains("*") || path.description.contains(",/") {
             note(
-                "\(path) is one znode with all below it, and no pattern or list", at: node,
+                "\(path) is one znode with all below it, and no pattern. Several paths are a list: [/a, /b]",
+                at: node,
                 severity: .warning)
         }
-        return Application(name, path: path, subjects: subjects, logins: logins, quota: quota)
+        return true
     }
 
     /// Returns a subject as servers write it, also from the forms in which openssl prints it.

@@ -43,6 +43,8 @@ final class StreamRun: Sendable {
     private let path: String
     /// The time after which a stream ends and the next one begins, in milliseconds; nil for never.
     private let rotate: Int64?
+    /// The seconds for which the next stream may wait for a change.
+    private let idleSeconds = Double(ProcessEnvironment["AVIARY_BACKUP_IDLE_SECONDS"] ?? "") ?? 0
     private let say: @Sendable (String) -> Void
     private let state: Mutex<State> = Mutex(State())
 
@@ -188,7 +190,9 @@ final class StreamRun: Sendable {
                 state.withLock { $0.delivery.read(at: StreamRun.now, isProven: isProven) }
             }
             if isLast || Int64(age * 1000) >= rotate ?? .max {
-                return finish(&program, at: stream.position, isLast: isLast)
+                let problem = finish(&program, at: stream.position, isLast: isLast)
+                if problem == nil, !isLast { awaitChange(after: &stream) }
+                return problem
             }
             MonotonicClock.sleep(milliseconds: 250)
         }
@@ -196,6 +200,24 @@ final class StreamRun: Sendable {
         // A command that hangs does not notice the end of its input either.
         let ending = program.end(seconds: silence > StreamRun.silenceMax ? 10 : StreamRun.timeout)
         return reason ?? "the command ended \(ending?.text ?? "not at all")"
+    }
+
+    /// Waits while the stream that the command has stored is still the whole backup.
+    private func awaitChange(after stream: inout BackupStream) {
+        let end = MonotonicClock.seconds() + idleSeconds
+        while interruption == nil, MonotonicClock.seconds() < end {
+            let isLast = isStopped
+            let time = StreamRun.now
+            guard (try? stream.next(now: time))?.isEmpty == true, stream.damage == nil else {
+                return
+            }
+            state.withLock { state in
+                state.delivery.read(at: time, isProven: true)
+                state.isRotated = !isLast
+            }
+            if isLast { return }
+            MonotonicClock.sleep(milliseconds: 250)
+        }
     }
 
     /// Ends a stream; returns why the command has not stored it, or nil.

@@ -38,16 +38,35 @@ extension Doctor {
         ]
     }
 
-    /// Finds changed quotas, and changed ACLs above the applications' subtrees.
+    /// Finds changed quotas, changed ACLs, and ACLs that have outlived all applications.
     package static func drift(of ensemble: ManagedEnsemble) async -> [Finding] {
-        guard ensemble.spec.hasApplications, !ensemble.isChanging else { return [] }
+        guard let applications = ensemble.spec.applications, !ensemble.isChanging else { return [] }
         var text = "the ACLs or quotas differ from those that the applications on record need"
         do {
+            if applications == .off {
+                let closure = try await ensemble.closedZnodes(with: .off, seconds: 5).closure
+                return closure.map {
+                    [
+                        Finding(
+                            "acls-left", .warning, $0,
+                            remedy: "\(run: .apply, "--undo-acls")   # opens this data")
+                    ]
+                } ?? []
+            }
             let change = try await ensemble.changeAccess(
                 to: ensemble.spec.applications, isPlan: true, seconds: 5)
             if change == nil { return [] }
         } catch { text = "the ACLs and quotas of the applications cannot be checked: \(error)" }
         return [Finding("access-differs", .warning, text, remedy: "\(run: .apply)")]
+    }
+
+    /// Returns the finding for a node or zone whose loss would end the quorum of pods.
+    package static func crowded(_ text: String) -> Finding {
+        Finding(
+            "pods-crowded", .warning, text,
+            remedy:
+                "# set the chart's value podAntiAffinityPreset=hard, or topologySpreadConstraints for zones"
+        )
     }
 
     /// The finding after a restore from an ensemble that had applications.

@@ -1,3 +1,4 @@
+import AviaryRecords
 import Configuration
 import Ensembles
 import Formats
@@ -5,6 +6,7 @@ import Messages
 import Runtimes
 import ServerDriver
 import ServerHosts
+import ServerProbes
 import Specs
 import Storage
 import Synchronization
@@ -25,6 +27,8 @@ final class PodAccess {
         var done: Wish?
         var events: [String] = []
         var warning: String?
+        /// What clients lose by the change.
+        var harms: [String] = []
     }
 
     private final class Mailbox: Sendable { let outcome = Mutex<Outcome?>(nil) }
@@ -49,13 +53,16 @@ final class PodAccess {
         if let outcome = mailbox.outcome.withLock({ $0.take() }) {
             (last, task) = (task?.isCancelled == true ? Outcome() : outcome, nil)
             for text in outcome.events { context.events.step("Applications", text) }
+            for text in outcome.harms.prefix(20) {
+                context.events.state(.warning, "AccessLost", text)
+            }
         }
         let (cluster, now) = (context.watch.state, context.thread.now)
         guard cluster.isCurrent, let set = cluster.set, set.replicas > 0 else { return }
         let wish = Wish(
             applications: set.wishes["applications"], revoked: set.revoked, isRolling: set.isRolling
         )
-        if wish.applications != nil, !context.pod.hasApplications {
+        if wish.applications != nil || warning != nil, !context.pod.hasApplications {
             LauncherFile.writeNote("", to: Pod.markOfApplications, POSIXFileSystem())
         }
         let isLeader = context.control.standing()?.isLeader == true
@@ -67,10 +74,14 @@ final class PodAccess {
             return
         }
         begun = (wish, now)
+        let port = Int(ProcessEnvironment["ZOO_CFG_admin_serverPort"] ?? "") ?? 8080
+        let places = (cluster.pods ?? [:]).keys.map {
+            ProbeAddress(host: context.pod.host(of: $0), port: port, security: access.security)
+        }
         task = Task.detached {
             [pod = context.pod, api = context.api, access, mailbox, done = last.done] in
             var outcome = Outcome(done: done)
-            do { try await PodAccess.perform(wish, pod, api, access, &outcome) } catch {
+            do { try await PodAccess.perform(wish, pod, api, access, places, &outcome) } catch {
                 outcome.warning =
                     "the values applications and tls.revoked are not in force: \(error)"
             }
@@ -80,7 +91,7 @@ final class PodAccess {
 
     private static func perform(
         _ wish: Wish, _ pod: Pod, _ api: KubernetesAPI, _ access: EnsembleAccess,
-        _ outcome: inout Outcome
+        _ adminPorts: [ProbeAddress], _ outcome: inout Outcome
     ) async throws {
         // A mistake in one value must not stop revocations and renewals.
         let parsed = Result { try wish.applications.map { try Applications(spec: $0) } }
@@ -89,17 +100,36 @@ final class PodAccess {
         do {
             if outcome.done != wish {
                 let change = AccessChange(access, seconds: seconds) { Task.isCancelled }
+                let census = wish.applications == nil ? nil : census(adminPorts, access)
+                change.clients = census?.clients ?? []
+                var chosen: Applications?
                 let report = try await change.run(revoking: wish.revoked) { present in
                     guard case .success(let wanted) = parsed else {
                         served = present.all
                         return nil
                     }
-                    return choose(
+                    chosen = choose(
                         wanted, after: present, isRolling: wish.isRolling, &outcome.warning)
+                    return chosen
                 }
                 if report.hasChanges {
                     outcome.events.append(
                         "The access follows the values: \(report.total.counted("znode")) changed")
+                    outcome.harms =
+                        report.harms
+                        + (census?.strangers(to: chosen ?? .off) ?? []).map {
+                            "\($0) is no application, and is shut out"
+                        }
+                }
+                if let closure = report.closure {
+                    let text =
+                        "\(closure). To undo them: \(pod.kubectl) exec \(pod.name) -- \(Remedy(.apply, ["--undo-acls"]).command())"
+                    // An explicit `off` has never raised an alert.
+                    if wish.applications == nil {
+                        outcome.warning = text
+                    } else {
+                        outcome.harms.append(text)
+                    }
                 }
                 _ = try parsed.get()
                 if outcome.warning == nil { outcome.done = wish }
@@ -112,20 +142,31 @@ final class PodAccess {
         if let failure, wish.applications != nil || !wish.revoked.isEmpty { throw failure }
     }
 
-    private static func choose(
+    private static func census(_ adminPorts: [ProbeAddress], _ access: EnsembleAccess)
+        -> ClientCensus
+    {
+        let answers = Probe.command(
+            ClientCensus.question(withUses: true), adminPorts,
+            authentication: access.credential?.authentication)
+        return ClientCensus(answers.compactMap(\.self), gaps: [])
+    }
+
+    /// Without the value, every client is served, as a rollback needs it, unless none was before.
+    static func choose(
         _ wanted: Applications?, after present: Applications, isRolling: Bool,
         _ warning: inout String?
     ) -> Applications? {
-        if present == .off {
-            guard isRolling, wanted ?? .off != .off else { return wanted }
-            warning = "the value applications waits until all pods have the new template"
-            return nil
-        }
-        // Helm cannot tell a missing value from one without its last entry.
-        if wanted == nil {
+        if wanted == nil, present == .only([]) {
             warning =
                 "no application is served. Name them in the value applications, or set applications=off"
+            return nil
         }
-        return wanted ?? .only([])
+        let wanted = wanted ?? .off
+        let needsNewPods =
+            wanted != .off && present == .off
+            || wanted.hasListsOrReaders && !present.hasListsOrReaders
+        guard isRolling, needsNewPods else { return wanted }
+        warning = "the value applications waits until all pods have the new template"
+        return nil
     }
 }

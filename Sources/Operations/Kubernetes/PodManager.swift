@@ -12,6 +12,8 @@ final class PodManager {
     private static let drainSeconds = 4.0
     /// The seconds without a leader after which a pod reports its volume; after twice as many, the reason.
     private static let leaderlessSeconds = 3.0
+    /// The seconds that a new pod may need to find its first leader, also by DNS.
+    private static let startSeconds = 45.0
     private static let handOverCountMax = 5
     /// The extra time in which a client can find another server.
     ///
@@ -131,7 +133,13 @@ final class PodManager {
             context.events.state(.info, "Restarting", "\(pod.name) restarts for another history")
             return control.stop()
         }
-        if waited > 2 * PodManager.leaderlessSeconds, drainingSince == nil {
+        let isLost =
+            duties.cluster.record.map { $0.hasLostMajority(of: $0.members ?? standing.members) }
+            ?? false
+        if waited
+            > (hasHadLeader || isLost ? 2 * PodManager.leaderlessSeconds : PodManager.startSeconds),
+            drainingSince == nil
+        {
             context.events.state(.error, "NoQuorum", duties.leaderlessReason.plainText)
         }
         guard standing.hasLeader || waited > PodManager.leaderlessSeconds else { return }

@@ -1,3 +1,4 @@
+import AviaryRecords
 import Messages
 import Runtimes
 import ServerCore
@@ -6,7 +7,7 @@ import ServerHosts
 import Storage
 import SystemCalls
 
-/// The rare work of a running pod: the password's Secret, the backup's metrics, and warnings.
+/// The rare work of a running pod: the password's Secret, the backup's metrics, stranded pods, and warnings.
 final class PodUpkeep {
     private static let seconds = 5.0
     /// The API server restarts now and then, so only a longer failure is a warning.
@@ -19,6 +20,7 @@ final class PodUpkeep {
     private let credential: String
     private var next = 0.0
     private var failingSince: Double?
+    private var stranded = StrandedPods()
     /// The domain that the kubelet has given this pod; nil with a DNS configuration of the user.
     private let clusterDomain = (try? LauncherFile.text("/etc/resolv.conf"))?.split(
         whereSeparator: \.isWhitespace
@@ -45,6 +47,7 @@ final class PodUpkeep {
                 "\(pod.name) has put the password back into the Secret \(pod.secretName)")
         }
         guard !isLast else { return }
+        await replaceStranded(now: now)
         var warnings = cluster.set == nil ? [] : backupWarnings(service: wishes["backup"])
         failingSince = cluster.isCurrent ? nil : failingSince ?? now
         if now - (failingSince ?? now) >= PodUpkeep.patience {
@@ -78,6 +81,27 @@ final class PodUpkeep {
         // Helm does not print the notes of a sub-chart.
         if let ignored = wishes["ignored"], context.control.standing()?.isLeader == true {
             context.events.state(.warning, "IgnoredValues", ignored, every: 3000)
+        }
+    }
+
+    private func replaceStranded(now: Double) async {
+        for id in stranded.suspects(in: context.watch.state, now: now) where id != pod.id {
+            let name = pod.name(of: id)
+            // The pod may not exist yet, and the Role of an earlier chart has no rights on pods.
+            guard let object = try? await context.api.get(.pods, name),
+                let set = context.watch.state.set,
+                StrandedPods.isStranded(object, in: set)
+            else { continue }
+            do throws(LauncherError) {
+                guard try await context.api.delete(.pods, name, ifStill: object) else { continue }
+                context.events.step(
+                    "Replacing",
+                    "\(name) is down with a withdrawn template, so \(pod.name) has deleted it")
+            } catch {
+                context.events.state(
+                    .warning, "Waiting",
+                    "\(name) has a withdrawn template, so delete it: \(error.description)")
+            }
         }
     }
 

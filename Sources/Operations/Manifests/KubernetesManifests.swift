@@ -287,6 +287,7 @@ package struct KubernetesManifests {
               - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
               - {apiGroups: [""], resources: [configmaps], resourceNames: [\(name)-ensemble], verbs: [get, watch, patch]}
               - {apiGroups: [""], resources: [secrets], resourceNames: [\(name)-operator], verbs: [get, patch]}
+              - {apiGroups: [""], resources: [pods], resourceNames: [\(podNames)], verbs: [get, delete]}
               - {apiGroups: [""], resources: [events], verbs: [create]}
             ---
             apiVersion: rbac.authorization.k8s.io/v1
@@ -348,5 +349,10 @@ package struct KubernetesManifests {
             ports: ports, probePort: admin.isEnabled && !admin.needsTLS ? Int(admin.port) : nil,
             hasFiles: !files.isEmpty
         ).text
+    }
+
+    /// The pods that the Role names, with room for `kubectl scale`.
+    private var podNames: String {
+        (0..<max(9, spec.servers.count)).map { "\(name)-\($0)" }.joined(separator: ", ")
     }
 }

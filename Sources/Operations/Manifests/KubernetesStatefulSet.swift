@@ -67,7 +67,7 @@ struct KubernetesStatefulSet {
               labels: \(labels)
             spec:
               # A pod exits within seconds, unless the quorum needs it.
-              terminationGracePeriodSeconds: 86400
+              terminationGracePeriodSeconds: 300
               serviceAccountName: \(name)
               enableServiceLinks: false
               securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: {type: RuntimeDefault}}

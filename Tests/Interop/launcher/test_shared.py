@@ -3,6 +3,8 @@ import base64
 import contextlib
 import json
 import pathlib
+import shlex
+import shutil
 import signal
 import ssl
 import struct
@@ -266,6 +268,7 @@ def test_logins_need_no_tls_and_the_tools_work(site, kazoo, tmp_path):
 @pytest.mark.parametrize("value, text", [
     ("{a: {path: /a}, b: {path: /a/b}}", "overlap"), ("{a: {path: /a/}}", "without a last slash"), ("{a: {path: /zookeeper/a}}", "outside"),
     ("{a: {path: /a}, b: {path: /b, certificate: CN=a}}", "same certificate"), ("", "Write {}"), ("{a: {}}", "needs a path"),
+    ("{a: {path: [/a, /a/b]}}", "overlap"), ("{a: {reads: b}}", "no application"),
     ("{a: {path: /a, quota: {bytes: much}}}", "500MB"), ("{a: {path: /a, certificate: 'CN=a, O=b'}}", "without spaces")])
 def test_a_mistake_is_named(value: str, text: str, tmp_path: pathlib.Path):
     (tmp_path / "spec.yaml").write_text(f"servers: 3\ntls: auto\napplications: {value}\n")
@@ -334,7 +337,8 @@ def test_the_plan_names_harm_and_the_rules_hold_after_a_restore(site, kazoo):
     client.create("/controller", ephemeral=True)
     moment = client.create("/shop/a/b", b"12345", makepath=True, include_data=True)[1].czxid
     spec = site.spec({"shop": {"path": "/shop", "quota": {"znodes": 2, "bytes": 4}}})
-    harms = ["/controller is ephemeral, and no application can create it again", "shop has 3 znodes and a quota of 2, so it cannot grow",
+    harms = ["CN=shop at 127.0.0.1 can no longer create /controller",
+             "/controller is ephemeral, and no application can create it again", "shop has 3 znodes and a quota of 2, so it cannot grow",
              "shop has 5 bytes and a quota of 4, so it cannot grow"]
     assert site.json("plan", spec, code=2)["applications"]["warnings"] == site.json("apply", spec)["applications"]["warnings"] == harms
     site.do("restore", "--to", hex(moment), "--path", "/")
@@ -345,3 +349,77 @@ def test_the_plan_names_harm_and_the_rules_hold_after_a_restore(site, kazoo):
     assert "ACLs or quotas differ" in site.findings()["access-differs"]
     site.do("apply")
     assert "access-differs" not in site.findings()
+
+
+def all_acls(client, path="/"):
+    found = {path: client.get_acls(path)[0]}
+    for name in client.get_children(path):
+        found |= all_acls(client, f"{path.rstrip('/')}/{name}")
+    return found
+
+
+def test_one_command_undoes_the_acls_also_for_apache(site, kazoo, make_server):
+    site.keys["servers"] = 1
+    shop, bank = site.up()
+    client = kazoo(site.all[0], **shop, auth_data=[("digest", "u:p")])
+    client.create("/shop/open", b"42", makepath=True)
+    client.create("/shop/private", acl=[make_acl("x509", "CN=shop", all=True)])
+    client.create("/shop/mixed", acl=[make_acl("world", "anyone", read=True), make_digest_acl("u", "p", all=True)])
+    before = all_acls(client)
+    site.do("apply", site.spec(BOTH))
+    client.create("/shop/later")
+    assert "changing /shop. To undo them" in site("apply", site.spec(BOTH | {"shop": {"path": "/moved"}}))[2]
+    client.create("/shop/latest")
+    assert site.refuses(bank, "/shop/latest")
+    site.do("apply", "--undo-acls")
+    assert not site.refuses(bank, "/shop/latest") and site.refuses(bank, "/moved") and site.refuses(bank, "/shop/private")
+    code, _, said = site("apply", site.spec("off"))
+    assert code == 0 and "--undo-acls" in said and site.refuses(bank, "/moved") and "/, /moved, /teams/bank" in site.findings()["acls-left"]
+    site.keys["tls"] = "off"
+    code, _, said = site("apply", site.spec("off"), "--accept-outage")
+    assert code == 1 and "no client could use /moved, /teams/bank" in said and closed.reads(site.all[0], shop, "/moved")
+    assert "in 1 znode, such as /shop/private" in site.do("plan", site.spec("off"), "--undo-acls", "--accept-outage", code=2)
+    assert site("apply", site.spec("off"), "--undo-acls")[0] and site.refuses(bank, "/moved"), "a refused change opens nothing"
+    site.do(*shlex.split(said.rpartition(": aviary ")[2]))
+    administrator = kazoo(site.all[0], auth_data=[("digest", (site.folder / "home/shared/operator").read_text().strip())])
+    after = all_acls(administrator)
+    assert after.items() >= before.items() and "acls-left" not in site.findings()
+    assert [path for path in after.keys() - before.keys() if after[path] != before["/"]] == ["/zookeeper/access"]
+    site.do("down")
+    apache = make_server("apache")
+    shutil.copytree(site.folder / "home/shared/1/data/version-2", apache.data / "version-2", dirs_exist_ok=True)
+    plain = kazoo(apache.start().wait_serving().address)
+    assert plain.get("/shop/open")[0] == b"42" and plain.create("/top") and plain.create("/teams/bank/new")
+
+
+def test_the_layouts_of_kafka_and_hbase_fit(site, kazoo):
+    site.keys["servers"] = 1
+    kafka, hbase, reader = (kazoo(site.all[0], **each) for each in (*site.up(), site.certify("reports")))
+    kafka.create("/brokers")
+    kafka.create("/controller", ephemeral=True)
+    own = make_acl("x509", "CN=bank", all=True)
+    hbase.create("/hbase/master", b"here", [own, make_acl("world", "anyone", read=True)], makepath=True)
+    hbase.create("/hbase/tokens", acl=[own])
+    reader.get("/hbase/master")
+    wrong = {"shop": {"path": "/brokers"}, "bank": {"path": "/hbase"}, "reports": {"path": "/reports"}}
+    assert site.json("plan", site.spec(wrong), code=2)["applications"]["warnings"][:2] == [
+        "CN=reports at 127.0.0.1 can no longer read /hbase/master", "CN=shop at 127.0.0.1 can no longer create /controller"]
+    right = wrong | {"shop": {"path": ["/brokers", "/controller", "/admin"]}, "reports": {"reads": "bank"}}
+    assert site.json("apply", site.spec(right))["applications"]["warnings"] == []
+    kafka.delete("/controller")
+    site.do("plan", site.spec(right))
+    assert kafka.create("/controller", ephemeral=True) and kafka.create("/admin") and reader.get("/hbase/master")[0] == b"here"
+    for request in (lambda: reader.get("/hbase/tokens"), lambda: reader.set("/hbase/master", b""), lambda: reader.get("/controller"),
+                    lambda: hbase.delete("/controller")):
+        with pytest.raises(NoAuthError):
+            request()
+    # So the tree looks after a leader that knows no applications.
+    administrator = kazoo(site.all[0], **site.certify("again/shop"), auth_data=[("digest", (site.folder / "home/shared/operator").read_text().strip())])
+    policy = administrator.get("/zookeeper/access")[0]
+    administrator.set("/zookeeper/access", b'{"version": 1}')
+    kafka.create("/brokers/open")
+    administrator.set("/zookeeper/access", policy)
+    assert hbase.get("/brokers/open") and "ACLs or quotas differ" in site.findings()["access-differs"]
+    site.do("apply")
+    with pytest.raises(NoAuthError):
+        hbase.get("/brokers/open")

@@ -140,7 +140,8 @@ struct RecordSimulation {
                 try require(hasRevocations(files, of: folder.files), "a pull has lost a revocation")
                 for group in Self.groups {
                     try require(
-                        parents[group.map { files[$0] }] != nil, "no operator has written these \(group)"
+                        parents[group.map { files[$0] }] != nil,
+                        "no operator has written these \(group)"
                     )
                 }
                 folders[machine] = Folder(files: files, base: record, key: folder.key)

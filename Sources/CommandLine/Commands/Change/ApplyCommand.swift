@@ -1,6 +1,7 @@
 import ArgumentParser
 import EnsemblePlan
 import Formats
+import Kubernetes
 import Messages
 import Reconciler
 import Runtimes
@@ -30,9 +31,17 @@ struct ApplyCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Require TLS although clients still connect without it.")
     var dropPlainClients = false
 
+    @Flag(
+        name: .customLong("undo-acls"),
+        help: "Undo the ACLs that no application of the spec needs. This opens their data.")
+    var undoesACLs = false
+
     @OptionGroup var options: ChangeOptions
 
     func validate() throws {
+        if abandon, undoesACLs {
+            throw ValidationError("--abandon changes nothing: leave --undo-acls out")
+        }
         if abandon, source != nil {
             throw ValidationError(
                 "--abandon gives up the interrupted change and takes no file: leave \(source ?? "SPEC") "
@@ -43,8 +52,15 @@ struct ApplyCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             if abandon { return try await giveUp() }
+            if undoesACLs, source == nil, Pod.current != nil,
+                let server = options.ensemble.ownServer
+            {
+                _ = try await options.undoACLs(at: server, isPlan: false)
+                return
+            }
             let path = source
-            var source = try DesiredStateSource(path, options, isExclusive: true)
+            var source = try DesiredStateSource(
+                path, options, isExclusive: true, undoesACLs: undoesACLs)
             defer { source.lock?.release() }
             source.dropsPlainClients = dropPlainClients
             if let version = source.madeFor { try await check(source, version, path ?? "FILE") }

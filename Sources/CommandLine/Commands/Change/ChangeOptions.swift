@@ -95,6 +95,9 @@ struct ChangeOptions: ParsableArguments {
     func apply(_ source: DesiredStateSource) async throws {
         try checkCertificates(of: source)
         let folder = ensemble.place.home.folder(source.name)
+        if source.isLocal, let note = try await checkWayBack(of: source, in: folder) {
+            Program.note(note)
+        }
         // A change that stops half way can have given the servers certificates to renew.
         defer { if source.isLocal { Upkeep(folder).noteOrAdjustSupervisor() } }
         defer { if source.isLocal { Upkeep(folder).noteNewRecord() } }
@@ -102,7 +105,7 @@ struct ChangeOptions: ParsableArguments {
         source.noteLostAddresses()
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
         var access =
-            source.isLocal ? try await removeApplications(notIn: source.wanted, of: folder) : nil
+            source.isLocal ? try await beginAccess(of: source, in: folder) : nil
         try await apply(
             { settings in
                 var settings = settings
@@ -112,7 +115,11 @@ struct ChangeOptions: ParsableArguments {
             }, name: source.name,
             afterSteps: {
                 if source.isLocal {
-                    access = try await Upkeep(folder).settleAccess(seconds: timeout, $0) ?? access
+                    let undoes = source.undoesACLs && access?.report.undoneCount ?? 0 == 0
+                    access =
+                        try await Upkeep(folder).settleAccess(
+                            undoingFor: undoes ? source : nil, seconds: timeout, $0)
+                        ?? access
                 }
             },
             done: { report in

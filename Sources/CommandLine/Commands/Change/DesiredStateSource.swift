@@ -29,6 +29,10 @@ struct DesiredStateSource {
     var leavesStopped = false
     /// Whether the change may shut out clients that connect without TLS.
     var dropsPlainClients = false
+    /// Whether the ACLs that no application needs are undone.
+    private(set) var undoesACLs = false
+    /// The file that the user has named.
+    private var typedPath: String?
     /// The change lock, held until the change is complete.
     private(set) var lock: ChangeLock?
     private var recordedSpecFile: String?
@@ -65,7 +69,25 @@ struct DesiredStateSource {
     ///
     /// If `isExclusive`, it takes the change lock: no other process can change anything before the
     /// last step.
-    init(_ path: String?, _ options: ChangeOptions, isExclusive: Bool = false) throws {
+    init(
+        _ path: String?, _ options: ChangeOptions, isExclusive: Bool = false,
+        undoesACLs: Bool = false
+    ) throws {
+        try self.init(
+            reading: path, options, isExclusive: isExclusive, applications: undoesACLs ? .off : nil)
+        self.undoesACLs = undoesACLs
+        typedPath = path
+        if undoesACLs, !isLocal {
+            throw LauncherError(
+                .misused, "--undo-acls is for servers that the launcher or the chart starts")
+        }
+    }
+
+    /// `applications` count for a spec without that key.
+    private init(
+        reading path: String?, _ options: ChangeOptions, isExclusive: Bool,
+        applications: Applications?
+    ) throws {
         func lock(_ folder: EnsembleFolder) throws -> ChangeLock? {
             try Upkeep(folder).catchUp()
             return isExclusive ? try ChangeLock(folder) : nil
@@ -95,7 +117,8 @@ struct DesiredStateSource {
             unrecordedLeaving = nil
             return
         }
-        let spec = try SpecFile.read(path)
+        var spec = try SpecFile.read(path)
+        spec.applications = spec.applications ?? applications
         switch spec.runtime {
         case .external:
             self.init(
@@ -189,9 +212,13 @@ struct DesiredStateSource {
         if case .local(let folder) = ensemble { try ManagedEnsemble(folder).finishChange(wanted) }
     }
 
+    /// The words after `apply` for the same change with an undo.
+    var undoWords: [String] { [typedPath.map(ShellWord.quoted), "--undo-acls"].compactMap(\.self) }
+
     /// The command that continues an interrupted change.
     var resume: Message {
         switch ensemble {
+        case .local where undoesACLs: "\(Remedy(.apply, undoWords))"
         case .local(let folder): "\(run: .apply, "--ensemble", folder.name)"
         case .external(_, let spec, let credential):
             "\(Remedy(.apply, [spec] + (credential.map { ["--credential", $0] } ?? [])))"
@@ -216,6 +243,7 @@ struct DesiredStateSource {
 
     /// Warns if the change takes away every address that clients know.
     func noteLostAddresses() {
+        noteMovedServers()
         let before = clients
         let after = wanted.connectString
         guard !before.isEmpty,
@@ -224,6 +252,27 @@ struct DesiredStateSource {
         Program.note(
             "After this change no server is left at \(before.joined(separator: ",")). Clients that "
                 + "know only these addresses lose their sessions. They need \(after).")
+    }
+
+    /// Names the way back from new addresses, which a spec without these keys would keep.
+    private func noteMovedServers() {
+        guard case .local(let folder) = ensemble, let record = try? folder.state.spec else {
+            return
+        }
+        let moved = record.servers.compactMap { old -> String? in
+            guard let new = wanted.servers.first(where: { $0.id == old.id }) else { return nil }
+            var keys =
+                old.ports.client == new.ports.client ? [] : ["client port \(old.ports.client)"]
+            let listen = old.listen ?? record.listen ?? "0.0.0.0"
+            if ![listen, "0.0.0.0"].contains(new.listen ?? wanted.listen ?? listen) {
+                keys.append("listen \(listen)")
+            }
+            return keys.isEmpty ? nil : "server \(old.id) has \(keys.joined(separator: " and "))"
+        }
+        guard !moved.isEmpty else { return }
+        Program.note(
+            "To go back later, apply a spec that names the present values: \(moved.joined(separator: ", "))."
+        )
     }
 
     /// Remembers the spec file after the change, or warns that the remembered one is out of date.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import EnsemblePlan
 import Ensembles
+import Kubernetes
 import Messages
 import Reconciler
 import Runtimes
@@ -28,9 +29,23 @@ struct PlanCommand: AsyncParsableCommand {
     @Option(name: .long, help: "Write the plan to a file for 'aviary apply'.")
     var out: String?
 
+    @Flag(name: .customLong("undo-acls"), help: "Show what 'aviary apply --undo-acls' would do.")
+    var undoesACLs = false
+
+    func validate() throws {
+        if undoesACLs, out != nil {
+            throw ValidationError("a plan file cannot keep --undo-acls: apply the spec itself")
+        }
+    }
+
     func run() async throws {
         try await Program.run {
-            let source = try DesiredStateSource(spec, options)
+            if undoesACLs, spec == nil, Pod.current != nil, let server = options.ensemble.ownServer
+            {
+                guard try await options.undoACLs(at: server, isPlan: true) else { return }
+                throw ExitCode(ExitStatus.planHasChanges.rawValue)
+            }
+            let source = try DesiredStateSource(spec, options, undoesACLs: undoesACLs)
             source.noteLostAddresses()
             var settings = ChangeSettings()
             settings.isOutageAccepted = options.acceptOutage
@@ -57,12 +72,16 @@ struct PlanCommand: AsyncParsableCommand {
             }
             let folder = source.isLocal ? options.ensemble.place.home.folder(name) : nil
             let access = try await folder.map { try ManagedEnsemble($0) }?.changeAccess(
-                to: source.wanted.applications, isPlan: true, seconds: options.timeout)
+                to: source.wanted.applications, isPlan: true, undoes: undoesACLs,
+                seconds: options.timeout)
             // No step is left of the interrupted change: delete its record.
             let hasChanges = !plan.entries.isEmpty || !source.edits.isEmpty || access != nil
             if spec == nil, !hasChanges, plan.obstacle == nil { try source.finish() }
             var lines = source.edits.isEmpty ? [] : ["\(name): \(source.edits.text)"]
             lines += access?.lines ?? []
+            if let folder, let note = try await options.checkWayBack(of: source, in: folder) {
+                lines.append(Program.text(note))
+            }
             if lines.isEmpty || !plan.entries.isEmpty || plan.obstacle != nil {
                 lines.append(plan.text(ensemble: name))
             }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsembleDoctor
+import Kubernetes
 
 /// The subcommand `aviary doctor [--fix] [--json]`.
 struct DoctorCommand: AsyncParsableCommand {
@@ -27,9 +28,11 @@ struct DoctorCommand: AsyncParsableCommand {
                 // Servers that aviary did not start cannot be repaired from here.
                 var warningCount: Int?
                 if case .spec = handle.target { warningCount = SpecFile.warningCount }
-                let findings = try await Doctor.examine(
-                    external: handle.spec, source: handle.target.word,
-                    isAddress: warningCount == nil, in: home)
+                let findings =
+                    try await Doctor.examine(
+                        external: handle.spec, source: handle.target.word,
+                        isAddress: warningCount == nil, in: home)
+                    + (handle.placement()?.warnings ?? []).map(Doctor.crowded)
                 return try FindingText(findings, shownBefore: warningCount ?? 0).show(output)
             }
             var findings = try Doctor.examine(found, in: home)

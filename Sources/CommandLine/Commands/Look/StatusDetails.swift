@@ -1,5 +1,6 @@
 import Ensembles
 import Formats
+import Kubernetes
 import Supervision
 
 /// What `status` shows below its table: the zones, and the supervisor.
@@ -14,6 +15,13 @@ struct StatusDetails {
             fields.append(
                 .init("criticalZones", .list(spec.criticalZones(down: down).map { .string($0) })))
             if status.quorum.mayFail != nil { lines.append(line) }
+        }
+        if let placement = source.placement(down: down) {
+            fields.append(
+                .init("criticalNodes", .list(placement.criticalNodes.map { .string($0) })))
+            fields.append(
+                .init("criticalZones", .list(placement.criticalZones.map { .string($0) })))
+            if status.quorum.mayFail != nil { lines += placement.lines }
         }
         guard let own = source.own else { return }
         let state = SupervisorState(own)

@@ -1,4 +1,5 @@
 import Ensembles
+import Kubernetes
 import ServerProbes
 import SpecImport
 import Specs
@@ -32,6 +33,12 @@ struct EnsembleHandle {
     }
 
     var name: String { own?.folder.name ?? spec.name }
+
+    /// Returns the nodes and zones of the servers, if the command runs in one of their pods.
+    func placement(down: Set<Int> = []) -> PodPlacement? {
+        guard case .server = target else { return nil }
+        return Pod.current?.placement(of: spec, down: down)
+    }
 
     /// The administrator's `user:password`; nil if the user must name it.
     var authentication: String? {

@@ -24,11 +24,15 @@ struct Upkeep {
 
     /// Gives the servers the applications on record, and says what that has changed.
     @discardableResult
-    func settleAccess(seconds: Double, _ interruption: Interruption) async throws -> AccessAccount?
+    func settleAccess(
+        undoingFor source: DesiredStateSource? = nil, seconds: Double, _ interruption: Interruption
+    )
+        async throws -> AccessAccount?
     {
         let ensemble = try ManagedEnsemble(folder)
         let account = try await ensemble.changeAccess(
-            to: ensemble.spec.applications, seconds: seconds
+            to: ensemble.spec.applications, undoes: source != nil,
+            resume: source?.resume ?? "\(run: .apply)", seconds: seconds
         ) { interruption.hasCome }
         for line in account?.lines ?? [] { Program.note(line) }
         return account

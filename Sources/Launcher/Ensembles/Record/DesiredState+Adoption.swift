@@ -15,7 +15,7 @@ extension DesiredState {
                     + "runtime of an ensemble cannot be changed: write runtime: \(spec.runtime)")
         }
         try checkHostDirectory(new)
-        if new.isCount { try scale(to: new.servers.count) }
+        if new.isCount { try scale(to: new.servers.count) } else { keepStandIns(for: new) }
         let places = places
         let reading = try places.read(new)
         standIns = reading.standIns
@@ -39,6 +39,14 @@ extension DesiredState {
         }
         result.servers.sort { $0.id < $1.id }
         spec = result
+    }
+
+    /// Keeps the servers that an interrupted change was about to remove, if entries with former ids mean them.
+    private mutating func keepStandIns(for new: EnsembleSpec) {
+        let places = places
+        let named = new.servers.map(\.id).filter(formerIDs.contains).map { places.place(of: $0) }
+        spec.servers += leaving.filter { named.contains(places.place(of: $0.id)) }
+        spec.servers.sort { $0.id < $1.id }
     }
 
     /// Returns an existing server with the values of its entry.

@@ -324,7 +324,7 @@ package struct DesiredState {
     }
 
     /// The servers that an interrupted change removes without a replacement.
-    private var leaving: [ServerSpec] {
+    var leaving: [ServerSpec] {
         let places = places
         return record.servers.filter { places.member(inPlaceOf: $0.id) == nil }
     }

@@ -67,7 +67,7 @@ package final class VerifiedSession {
 package struct EnsembleAccess: Sendable {
     package var addresses: ConnectString
     /// The credential that may change the members; nil if everyone may.
-    let credential: OperatorCredential?
+    package let credential: OperatorCredential?
     /// Nil if another tool has started the servers.
     let folder: EnsembleFolder?
     package var security: ClientSecurity

@@ -179,11 +179,20 @@ package struct SharedRecord {
     }
 
     /// Lets a spec correct a login by which the hosts can no longer be reached, and so not be locked.
+    ///
+    /// - Throws: An error if the login on record works, and that of the spec does not.
     package func correctLogin(from spec: EnsembleSpec) throws {
         guard spec.ssh != nil, let known = try folder.state.spec,
-            !RecordHost.all(of: known, in: folder).areEnough,
-            RecordHost.all(of: known.reached(like: spec), in: folder).areEnough
+            known.reached(like: spec).ssh != known.ssh
         else { return }
+        let hosts = RecordHost.all(of: known.reached(like: spec), in: folder)
+        guard RecordHost.all(of: known, in: folder).areEnough != hosts.areEnough else { return }
+        guard hosts.areEnough else {
+            throw LauncherError(
+                .unreachable,
+                (["the new values of ssh do not reach the hosts, so nothing was changed:"]
+                    + hosts.compactMap(\.remote.problem)).joined(separator: "\n  "))
+        }
         let lock = try ChangeLock.local(ChangeLock.fileName, of: folder, for: "apply")
         defer { lock.release() }
         let login = EnsembleRecord.login(in: EnsembleRecord.text(of: spec))

@@ -139,7 +139,9 @@ package final class StateStore: Sendable {
         guard !reading.isSettled, reading.state.spec != nil else { return }
         do { try commit(\.texts) } catch {
             guard !hasWarned.withLock({ exchange(&$0, with: true) }) else { return }
-            say("aviary cannot repair the files in \(folder.path): \(LauncherError(describing: error).description)")
+            say(
+                "aviary cannot repair the files in \(folder.path): \(LauncherError(describing: error).description)"
+            )
         }
     }
 

@@ -1,7 +1,7 @@
 import AviaryJute
-import AviaryRecords
+package import AviaryRecords
 package import Configuration
-import Formats
+package import Formats
 package import Messages
 import ServerHosts
 package import Specs
@@ -13,7 +13,8 @@ package struct ClientCensus: Sendable {
         /// The client for people: `solr at 10.0.0.7`.
         package let text: String
         package let certificate: ClientCertificate?
-        let identities: [Identity]
+        package let identities: [Identity]
+        package let uses: UsedRights
     }
 
     package let clients: [Client]
@@ -21,20 +22,39 @@ package struct ClientCensus: Sendable {
     package let policies: [AccessPolicy]
     /// Whether a server answers that knows no policy: Apache ZooKeeper, or an earlier release.
     package let hasOtherProgram: Bool
+    /// Whether all servers that answer know readers and lists of paths.
+    package let knowsReaders: Bool
     /// A sentence for each server that has not answered.
     package let gaps: [String]
 
     /// Asks the servers; `authentication` is the administrator's `user:password`.
-    package init(of spec: EnsembleSpec, in state: EnsembleState?, authentication: String? = nil) {
+    package init(
+        of spec: EnsembleSpec, in state: EnsembleState?, authentication: String? = nil,
+        withUses: Bool = false
+    ) {
         var probe = UsageProbe(
             ServerFolder.all(of: spec, in: state?.folder.path ?? "/dev/null"),
             authentication: authentication ?? state?.credential?.authentication,
             isElsewhere: state == nil)
-        let answers = probe.ask("connections?identities=true")
+        let answers = probe.ask(Self.question(withUses: withUses))
+        self.init(
+            answers,
+            gaps: probe.silent.map {
+                "The clients of server \($0.server) are unknown: \($0.reason)"
+            })
+    }
+
+    package static func question(withUses: Bool) -> String {
+        "connections?identities=true" + (withUses ? "&uses=true" : "")
+    }
+
+    /// Reads the answers to `question`.
+    package init(_ answers: [JSONValue], gaps: [String]) {
+        knowsReaders = answers.allSatisfy { $0["knows_readers"] != nil || $0["policy"] == .null }
         policies = answers.compactMap { $0["policy"].flatMap { AccessPolicy(Array($0.text.utf8)) } }
         hasOtherProgram = answers.contains { $0["policy"] == nil }
-        gaps =
-            probe.silent.map { "The clients of server \($0.server) are unknown: \($0.reason)" }
+        self.gaps =
+            gaps
             + (policies.count < answers.count ? ["Some servers do not tell their clients"] : [])
         clients = answers.flatMap { $0["clients"]?.elements ?? [] }.map { client in
             let text =
@@ -46,7 +66,7 @@ package struct ClientCensus: Sendable {
                     Identity(
                         scheme: ByteString($0.elements.first?.string ?? ""),
                         id: ByteString($0.elements.last?.string ?? ""))
-                })
+                }, uses: UsedRights(client["uses"]))
         }
     }
 
@@ -107,11 +127,17 @@ extension EnsembleSpec {
         -> EnsembleSpec
     {
         let whole = naming(known)
+        let keepsApplications = applications == nil && known.hasApplications
+        let advice =
+            "The spec has no key applications, so all of them stay. 'applications: {}' removes them. To serve every "
+            + "client as before: \(Remedy(.apply, ["SPEC", "--undo-acls"]).command())"
+        if keepsApplications, let obstacle = whole.obstacleToApplications {
+            throw LauncherError(.wrong, "\(obstacle).\n\(advice)")
+        }
         try whole.checkApplications()
-        if applications == nil, known.hasApplications {
-            notes.append(
-                "The spec has no key applications, so all of them stay. 'applications: {}' removes them."
-            )
+        if keepsApplications { notes.append(advice) }
+        if tls == nil, known.tlsStage != .off {
+            notes.append("The spec has no key tls, so TLS stays on. 'tls: off' turns it off.")
         }
         return whole
     }

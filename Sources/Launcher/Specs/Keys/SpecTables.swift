@@ -146,12 +146,16 @@ extension SpecForm {
         ("names", list(of: text).means("Further hosts in the certificate of each server.")),
     ])
     static let application = map(
-        required: "path",
         [
-            ("path", text.with("pattern", .string("^(/[^/]+)+$")).means("The subtree it owns.")),
+            (
+                "path",
+                texts.with("pattern", .string("^(/[^/]+)+$")).means(
+                    "The subtree it owns, or a list.")
+            ),
+            ("reads", texts.means("The applications whose world-readable znodes it may read.")),
             ("certificate", texts.means("Its subjects. Default without login: CN=NAME.")),
             ("login", texts.means("Its SASL or Kerberos names.")),
-            ("quota", quota.means("The hard limits of the subtree.")),
+            ("quota", quota.means("The hard limits of each subtree.")),
         ])
     static let quota = map([
         ("znodes", number(1...Int.max).means("The most znodes.")),

@@ -40,6 +40,8 @@ struct StatefulSet: Equatable, Sendable {
     /// The annotations that begin with `aviary/`, without that; a change of them restarts no pod.
     var wishes: [String: String] = [:]
     var graceSeconds = 30
+    /// The revisions from which and to which Kubernetes rolls; empty while they are unknown, or without rolls.
+    var revisions: Set<String> = []
 
     /// The serial numbers of the chart's value `tls.revoked`.
     var revoked: Set<String> {
@@ -73,6 +75,12 @@ extension StatefulSet {
             wishes[String(field.name.dropFirst("aviary/".count))] = field.value.string
         }
         roles = Membership(lines: wishes["members"])
+        if status?["observedGeneration"]?.integer == metadata?["generation"]?.integer,
+            object["spec"]?["updateStrategy"]?["type"]?.string != "OnDelete"
+        {
+            revisions = Set(
+                ["currentRevision", "updateRevision"].compactMap { status?[$0]?.string })
+        }
     }
 }
 
@@ -81,6 +89,8 @@ struct PodEndpoint: Equatable, Sendable {
     var address: String
     var isTerminating = false
     var isReady = true
+    var node: String?
+    var zone: String?
 
     /// Returns the pods of a StatefulSet in these slices.
     static func all(in slices: some Sequence<JSONValue>, of set: String) -> [ServerID: PodEndpoint]
@@ -96,7 +106,8 @@ struct PodEndpoint: Equatable, Sendable {
             if isTerminating, pods[id] != nil { continue }
             pods[id] = PodEndpoint(
                 address: address, isTerminating: isTerminating,
-                isReady: endpoint["conditions"]?["serving"] != .bool(false))
+                isReady: endpoint["conditions"]?["serving"] != .bool(false),
+                node: endpoint["nodeName"]?.string, zone: endpoint["zone"]?.string)
         }
         return pods
     }

@@ -2,6 +2,7 @@ import AviaryRecords
 import Formats
 import Messages
 import Runtimes
+package import Specs
 import Synchronization
 import SystemCalls
 
@@ -138,6 +139,11 @@ extension Pod {
         watch.followAddresses()
         return watch
     }()
+
+    /// Returns where the servers run; nil without the API server.
+    package func placement(of spec: EnsembleSpec, down: Set<Int>) -> PodPlacement? {
+        Pod.addresses?.state.pods.map { PodPlacement(spec, $0, down: down) }
+    }
 
     /// Lets a command in a pod reach the other pods at their present addresses.
     ///

@@ -15,6 +15,7 @@ struct KubernetesAPI: Sendable {
         static let endpointSlices = Kind(group: "/apis/discovery.k8s.io/v1", name: "endpointslices")
         static let configMaps = Kind(group: "/api/v1", name: "configmaps")
         static let secrets = Kind(group: "/api/v1", name: "secrets")
+        static let pods = Kind(group: "/api/v1", name: "pods")
         static let events = Kind(group: "/api/v1", name: "events")
 
         let group: String
@@ -60,6 +61,17 @@ struct KubernetesAPI: Sendable {
 
     func create(_ kind: Kind, _ object: JSONValue) async throws(LauncherError) {
         _ = try await send("POST", kind, "", object)
+    }
+
+    /// Deletes an object unless it has changed since it was read; returns whether it has.
+    func delete(_ kind: Kind, _ name: String, ifStill object: JSONValue) async throws(LauncherError)
+        -> Bool
+    {
+        let version = JSONValue.fields([
+            "resourceVersion": object["metadata"]?["resourceVersion"] ?? .null
+        ])
+        return try await send("DELETE", kind, "/" + name, .fields(["preconditions": version]))
+            != nil
     }
 
     /// Changes the `data` of an object; `change` returns the keys that differ, with null to remove one.

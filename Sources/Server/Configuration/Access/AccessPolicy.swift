@@ -8,7 +8,13 @@ package import Formats
 package struct AccessPolicy: Equatable, Sendable {
     package static let path: Path = "/zookeeper/access"
 
-    package var applications = Applications.off
+    private static let formerCountMax = 100
+
+    package private(set) var applications = Applications.off
+    /// One rule for each application.
+    package private(set) var confinements: [Confinement] = []
+    /// The subtrees that applications have had, and that still have their ACLs.
+    package var former: [Application] = []
     /// The applications whose older znodes may still have other ACLs.
     package var pending: [String] = []
     /// Serial numbers, as `ClientCertificate` writes them.
@@ -22,20 +28,33 @@ package struct AccessPolicy: Equatable, Sendable {
             json["version"]?.integer != nil
         else { return nil }
         applications = Applications(json["applications"])
+        confinements = applications.confinements
+        former = (json["former"]?.elements ?? []).flatMap { Applications($0).all }
         (pending, revoked) = (json.texts("pending"), Set(json.texts("revoked")))
     }
 
     package var json: JSONValue {
-        .fields([
+        JSONValue.fields([
             "version": .integer(1), "applications": applications.json,
             "pending": .list(pending.map(JSONValue.string)),
             "revoked": .list(revoked.sorted().map(JSONValue.string)),
-        ])
+        ]).setting(
+            "former", former.isEmpty ? nil : .list(former.map { Applications.only([$0]).json }))
     }
 
     /// Returns the application whose subtree has this path.
     package func owner(of path: Path) -> Application? {
-        applications.all.first { path.isWithin($0.path) }
+        applications.all.first { $0.owns(path) }
+    }
+
+    /// Returns the ACL to store for a client; an application that has moved may still write in its old place.
+    package func confined(_ acl: [ACL], at path: Path, for credentials: [Identity]) -> [ACL] {
+        guard !confinements.isEmpty else { return acl }
+        for rule in confinements where rule.paths.contains(where: path.isWithin) {
+            return rule.confined(acl)
+        }
+        let owner = former.last { $0.owns(path) && $0.isProved(by: credentials) }
+        return owner.map { Confinement($0, among: applications.all).confined(acl) } ?? acl
     }
 
     /// Returns the application that a client has proved to be.
@@ -56,11 +75,16 @@ package struct AccessPolicy: Equatable, Sendable {
     package func changed(to wanted: Applications) -> AccessPolicy {
         var next = self
         next.applications = wanted
-        next.pending = wanted.all.filter {
-            let old = applications[$0.name]
-            return old?.path != $0.path || old?.identities != $0.identities
-                || pending.contains($0.name)
-        }.map(\.name)
+        next.confinements = wanted.confinements
+        next.pending = zip(wanted.all, next.confinements).filter { new, rule in
+            !confinements.contains(rule) || applications[new.name] == nil
+                || pending.contains(new.name)
+        }.map(\.0.name)
+        next.former = (former + applications.all).compactMap { old in
+            var left = old
+            left.paths.removeAll { next.owner(of: $0) != nil }
+            return left.paths.isEmpty ? nil : left
+        }.suffix(Self.formerCountMax)
         return next
     }
 }

@@ -2,7 +2,7 @@ import AviaryJute
 package import AviaryRecords
 package import Formats
 
-/// An application that owns a subtree.
+/// An application that owns subtrees, or reads those of others.
 package struct Application: Equatable, Sendable {
     /// The hard limits of a subtree; nil for no limit.
     package struct Quota: Equatable, Sendable {
@@ -16,25 +16,28 @@ package struct Application: Equatable, Sendable {
     }
 
     package let name: String
-    package let path: Path
+    package var paths: [Path]
+    /// The applications whose open znodes it may read.
+    package let reads: [String]
     /// The subjects of its certificates, and its SASL names; all have the same rights.
     package let identities: [Identity]
     package let quota: Quota?
-    /// What the open ACL becomes.
-    private let whole: [ACL]
 
     /// Without subjects and logins, the application has the certificate `CN=NAME`.
     package init(
-        _ name: String, path: Path, subjects: [String] = [], logins: [String] = [],
+        _ name: String, paths: [Path], reads: [String] = [], subjects: [String] = [],
+        logins: [String] = [],
         quota: Quota? = nil
     ) {
-        (self.name, self.path, self.quota) = (name, path, quota)
+        self.name = name
+        self.paths = paths.sorted()
+        self.reads = Set(reads).subtracting([name]).sorted()
+        self.quota = quota
         identities =
             Set(subjects.isEmpty && logins.isEmpty ? ["CN=\(name)"] : subjects).sorted().map {
                 Identity(scheme: "x509", id: ByteString($0))
             }
             + Set(logins).sorted().map { Identity(scheme: "sasl", id: ByteString($0)) }
-        whole = identities.map { ACL(permissions: .all, identity: $0) }
     }
 
     package var subjects: [String] {
@@ -47,25 +50,8 @@ package struct Application: Equatable, Sendable {
         identities.contains(where: credentials.contains)
     }
 
-    /// Returns the ACL to store in the subtree: what it grants to anybody, only this application gets.
-    ///
-    /// Entries with a password stay, because applications use them among their own clients.
-    package func confined(_ acl: [ACL]) -> [ACL] {
-        var granted: Permissions = acl.isEmpty ? .all : []
-        var kept: [ACL] = []
-        for entry in acl {
-            if entry.identity.scheme == Self.digest {
-                kept.append(entry)
-            } else {
-                granted.formUnion(entry.permissions)
-            }
-        }
-        if kept.isEmpty, granted == .all { return whole }
-        return kept.count == acl.count
-            ? acl : kept + identities.map { ACL(permissions: granted, identity: $0) }
-    }
-
-    private static let digest: ByteString = "digest"
+    /// Whether a znode is in one of its subtrees.
+    package func owns(_ path: Path) -> Bool { paths.contains(where: path.isWithin) }
 
     /// The value in a spec.
     package var json: JSONValue {
@@ -76,11 +62,26 @@ package struct Application: Equatable, Sendable {
             JSONValue.object([]).setting("znodes", $0.znodes.map(JSONValue.integer)).setting(
                 "bytes", $0.bytes.map(JSONValue.integer))
         }
-        return JSONValue.fields(["path": .string(path.description)])
+        let places = paths.map(\.description)
+        return JSONValue.object([])
+            .setting("path", places.count == 1 ? .string(places[0]) : list(places))
             .setting(
                 "certificate", list(logins.isEmpty && subjects == ["CN=\(name)"] ? [] : subjects)
             )
-            .setting("login", list(logins)).setting("quota", limits)
+            .setting("login", list(logins)).setting("quota", limits).setting("reads", list(reads))
+    }
+
+    /// Reads the value of `json`.
+    init?(_ name: String, json: JSONValue) {
+        let paths = (json["path"]?.string.map { [$0] } ?? json.texts("path")).map { Path($0) }
+        let reads = json.texts("reads")
+        guard paths.allSatisfy({ $0.isValid && $0 != .root }), !paths.isEmpty || !reads.isEmpty
+        else { return nil }
+        self.init(
+            name, paths: paths, reads: reads, subjects: json.texts("certificate"),
+            logins: json.texts("login"),
+            quota: .init(
+                znodes: json["quota"]?["znodes"]?.integer, bytes: json["quota"]?["bytes"]?.integer))
     }
 }
 
@@ -92,6 +93,21 @@ package enum Applications: Equatable, Sendable {
     case only([Application])
 
     package var all: [Application] { if case .only(let all) = self { all } else { [] } }
+
+    /// Whether servers of release 0.2 would misread them.
+    package var hasListsOrReaders: Bool {
+        all.contains { $0.paths.count != 1 || !$0.reads.isEmpty }
+    }
+
+    /// The znodes above the subtrees, parents first.
+    package var ancestors: [Path] {
+        guard self != .off else { return [] }
+        let above = all.flatMap(\.paths).flatMap { sequence(first: $0, next: \.parent).dropFirst() }
+        return Set([.root] + above).sorted()
+    }
+
+    /// One rule for each of `all`.
+    var confinements: [Confinement] { all.map { Confinement($0, among: all) } }
 
     package subscript(name: String) -> Application? { all.first { $0.name == name } }
 
@@ -105,17 +121,7 @@ package enum Applications: Equatable, Sendable {
             self = .off
             return
         }
-        self = .only(
-            fields.compactMap { field in
-                let value = field.value, path = Path(value["path"]?.string ?? "")
-                guard path.isValid, path != .root else { return nil }
-                return Application(
-                    field.name, path: path, subjects: value.texts("certificate"),
-                    logins: value.texts("login"),
-                    quota: .init(
-                        znodes: value["quota"]?["znodes"]?.integer,
-                        bytes: value["quota"]?["bytes"]?.integer))
-            })
+        self = .only(fields.compactMap { Application($0.name, json: $0.value) })
     }
 }
 

@@ -81,12 +81,12 @@ extension Replica {
     var quotaShares: [String: Double] {
         var shares: [String: Double] = [:]
         for application in policy.applications.all {
-            guard let quota = application.quota,
-                let used = tree.find(QuotaPaths.usage(of: application.path)).flatMap({
-                    tree.quotaText(at: $0)
-                })
-            else { continue }
-            shares[application.name] = [(used.count, quota.znodes), (used.bytes, quota.bytes)]
+            guard let quota = application.quota else { continue }
+            shares[application.name] = application.paths
+                .compactMap {
+                    tree.find(QuotaPaths.usage(of: $0)).flatMap { tree.quotaText(at: $0) }
+                }
+                .flatMap { [($0.count, quota.znodes), ($0.bytes, quota.bytes)] }
                 .compactMap { used, limit in
                     limit.map { Double(used) / Double(max(1, $0)) }
                 }.max()
@@ -131,10 +131,11 @@ extension Replica {
     }
 
     /// The answer to `connections?identities=true`: the policy, and who is connected from where.
-    var identityFields: [JSONValue.Field] {
-        var seen: Set<String> = []
-        let all = clients.sorted.filter { $0.state == .established }.map { connection in
-            JSONValue.fields([
+    func identityFields(withUses: Bool) -> [JSONValue.Field] {
+        var all: [(client: JSONValue, uses: UsedRights)] = []
+        var places: [String: Int] = [:]
+        for connection in clients.sorted where connection.state == .established {
+            let client = JSONValue.fields([
                 "address": .string(AddressCredential.text(of: connection.address)),
                 "name": JSONValue(name(of: connection)),
                 "certificate": connection.certificate?.json ?? .null,
@@ -143,10 +144,24 @@ extension Replica {
                         .list([.string($0.scheme.description), .string($0.id.description)])
                     }),
             ])
+            let place = places[client.text] ?? all.count
+            places[client.text] = place
+            if place == all.count { all.append((client, UsedRights())) }
+            guard withUses else { continue }
+            for use in uses(of: connection) { all[place].uses.add(use) }
         }
         return [
+            JSONValue.Field("knows_readers", .bool(true)),
             JSONValue.Field("policy", policy.json),
-            JSONValue.Field("clients", .list(all.filter { seen.insert($0.text).inserted })),
+            JSONValue.Field(
+                "clients", .list(all.map { $0.setting("uses", withUses ? $1.json : nil) })),
         ]
+    }
+
+    private func uses(of connection: Connection) -> [UsedRights.Use] {
+        let watched = watches.watches(of: watcher(connection), pathsMax: 16).paths
+        let owned = tree.newestEphemerals(of: connection.session, countMax: 16).znodes
+        return connection.uses.all + watched.map { .init(.read, $0) }
+            + owned.map { .init(.create, tree.path(of: $0)) }
     }
 }

@@ -1,4 +1,6 @@
+import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // What the replica tells the accounting: requests, late answers and notifications.
@@ -12,6 +14,28 @@ extension Replica {
         accounting.add(
             Accounting.Chosen(type: type, path: type.path(in: body), received: frame.byteCount),
             of: connection, now)
+        noteUse(by: frame, type, connection)
+    }
+
+    /// Notes the permission that a request needs; of a multi, that of its first operation.
+    @inline(never)
+    func noteUse(by frame: RawSpan, _ type: OpCode, _ connection: Connection) {
+        // A client with only an address can be no application.
+        guard connection.credentials.count > 1 else { return }
+        let body = frame.extracting(min(8, frame.byteCount)...)
+        var reader = JuteReader(body)
+        guard type != .sync, let path = type.path(in: body),
+            let kind = type == .multi ? (try? MultiHeader(from: &reader))?.type : type
+        else { return }
+        let right: Permissions =
+            switch kind.ordinary {
+            case .create, .create2, .createContainer, .createTTL: .create
+            case .delete: .delete
+            case .setData: .write
+            case .setACL: .admin
+            default: .read
+            }
+        connection.uses.add(.init(right, path))
     }
 
     /// Measures a late answer, of a write or of a read behind one.

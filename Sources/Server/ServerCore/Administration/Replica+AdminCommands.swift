@@ -24,7 +24,9 @@ extension Replica {
         }
         if command == .connections, parameters["identities"] != nil {
             return AdminAnswer(
-                isAdministrator ? identityFields : [JSONValue.Field("policy", .null)])
+                isAdministrator
+                    ? identityFields(withUses: parameters["uses"] != nil)
+                    : [JSONValue.Field("policy", .null)])
         }
         if command.showsSessions {
             let names = SessionNames(secret: isAdministrator ? nil : seed)

@@ -119,6 +119,8 @@ final class Connection {
     var isAdmitted = false
     /// Its application, or else its login; it is known from the first request on.
     var name: String?
+    /// What its first requests, and a sample of the later ones, have needed.
+    var uses = UsedRights()
     /// The state of a login with DIGEST-MD5; nil before the first token.
     var login: DigestMD5Exchange?
     var kerberos = KerberosProgress.notBegun

@@ -1,5 +1,6 @@
 package import AviaryJute
 package import AviaryRecords
+import Configuration
 import Tree
 
 // One znode and its children, for the console, with the permissions of the client port.
@@ -30,7 +31,7 @@ extension Replica {
         at path: Path, credentials: [Identity]
     ) -> Result<ZnodeView, ErrorCode> {
         guard let index = tree.find(path) else { return .failure(.noNode) }
-        let acl = tree.acl(of: index)
+        let acl = tree.acl(of: index).withoutNotes
         guard access.allows(.read, acl: acl, credentials: credentials) else {
             return .failure(.noAuth)
         }

@@ -270,6 +270,8 @@ extension Replica {
             receivedRequest(header.xid, header.type, &reader, connection)
             if accounting.isChosen(received: frame.byteCount) {
                 account(for: frame.extracting(padding...), header.type, connection)
+            } else if connection.statistics.received <= 64 {
+                noteUse(by: frame.extracting(padding...), header.type, connection)
             }
         // Nothing is read while a session is being established, or after closing.
         case .establishing, .closing: break

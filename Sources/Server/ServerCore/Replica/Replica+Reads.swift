@@ -139,7 +139,9 @@ extension Replica {
         let credentials = connection.credentials
         try access.require([.read, .admin], acl: acl, credentials: credentials)
         let isAdmin = access.allows(.admin, acl: acl, credentials: credentials)
-        ACL.writeList(isAdmin ? acl : access.masked(acl), to: &connection.output)
+        // A client that edits what it has read must not bring the former entries back.
+        let shown = credentials.contains { $0.scheme == "super" } ? acl : acl.withoutNotes
+        ACL.writeList(isAdmin ? shown : access.masked(shown), to: &connection.output)
         tree.writeStat(of: index, to: &connection.output)
     }
 

@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Tree
 
 // All kinds of create. The flags of the request select the kind of znode, and its opcode selects
@@ -30,7 +31,7 @@ extension Preparation {
         let dataCount = request.data?.count ?? 0
         try checkQuota(of: path, bytes: Int64(dataCount), count: 1, context)
 
-        let acl = confined(asked, at: path)
+        let acl = policy.confined(asked, at: path, for: context.credentials)
         let parentCVersion = sequence &+ 1
         let body = TransactionBody.create(
             CreateTransaction(

@@ -32,7 +32,7 @@ extension Preparation {
     ) -> Bool {
         if context.credentials.contains(where: { $0.scheme == "super" }),
             kind == .acl || path.isWithin("/zookeeper")
-                || policy.applications.all.contains(where: { $0.path.isWithin(path) })
+                || policy.applications.all.flatMap(\.paths).contains(where: { $0.isWithin(path) })
         {
             return true
         }

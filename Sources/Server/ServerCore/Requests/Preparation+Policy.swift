@@ -5,11 +5,6 @@ import Configuration
 // What the `AccessPolicy` changes about writes. The transactions stay ordinary ones.
 
 extension Preparation {
-    /// Returns the ACL to store for a znode.
-    func confined(_ acl: [ACL], at path: Path) -> [ACL] {
-        policy.owner(of: path)?.confined(acl) ?? acl
-    }
-
     /// Throws unless the client may create or delete a child; `path` is nil if it gets a sequence number.
     func require(
         _ permission: Permissions, for path: Path?, below parent: PendingZnode, _ context: Context
@@ -21,9 +16,9 @@ extension Preparation {
         do { try require(permission, on: parent, context) } catch {
             guard let path else { throw error }
             for own in policy.applications.all where own.isProved(by: context.credentials) {
-                if own.path == path { return }
+                if own.paths.contains(path) { return }
                 // Applications create all znodes above their own, and expect this error.
-                if permission == .create, own.path.isWithin(path),
+                if permission == .create, own.paths.contains(where: { $0.isWithin(path) }),
                     pending.znode(path, in: context.tree) != nil
                 {
                     throw .nodeExists

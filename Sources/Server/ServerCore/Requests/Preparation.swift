@@ -178,7 +178,9 @@ struct Preparation {
         _ path: Path?, _ acl: [ACL]?, _ version: Int32, _ context: Context
     ) throws(ErrorCode) -> TransactionBody {
         guard let path, path.isValid else { throw .badArguments }
-        let fixed = confined(try access.fixUp(acl, credentials: context.credentials), at: path)
+        let fixed = policy.confined(
+            try access.fixUp(acl, credentials: context.credentials), at: path,
+            for: context.credentials)
         var znode = try existing(path, context)
         try require(.admin, on: znode, context)
         znode.stat.aversion = try next(znode.stat.aversion, expected: version)
