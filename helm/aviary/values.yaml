@@ -46,6 +46,7 @@ autopurge:
 logLevel: INFO
 # Only -Dzookeeper.KEY=VALUE and -Djute.maxbuffer=… have an effect.
 jvmFlags: ""
+# With `backup.remote`, the backup gets these variables too.
 extraEnvVars: []
 extraEnvVarsCM: ""
 extraEnvVarsSecret: ""
@@ -92,7 +93,8 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 schedulerName: ""
-# A pod exits within seconds, but serves on for this long while the quorum needs it. Default: a day; with `sidecars`, 120.
+# A pod exits within seconds, but serves on for this long while the quorum needs it. Default: 300; with `sidecars`, 120.
+# The drain of a dead node waits as long.
 terminationGracePeriodSeconds: ""
 # How long DNS can give the old address of a pod. A roll waits so long after each pod. 0 if no client uses the pods' names.
 dnsCacheSeconds: 30
@@ -162,7 +164,7 @@ auth:
     serverPasswords: ""
 
 # The applications by name, as in {solr: {path: /solr, quota: {znodes: 100000}}}. Each owns its subtree, and no other client is served.
-# With tls.auto, each finds its certificate in the Secret NAME-app-APPLICATION. `off` serves every client again.
+# With tls.auto, each finds its certificate in the Secret NAME-app-APPLICATION. `off`, or no value, serves every client again.
 applications: null
 
 tls:
@@ -271,6 +273,7 @@ backup:
   # The time between two trial restores.
   trial: 1h
   # A place of rclone, such as store:bucket/zk. It gets a complete backup every `rotate`, which outlives the namespace.
+  # An idle tree is stored only every six hours.
   remote: ""
   rotate: 5m
   podLabels: {}

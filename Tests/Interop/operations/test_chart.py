@@ -72,6 +72,8 @@ def test_values_reach_the_server() -> None:
     ({"tls": {"enabled": True}}, "tls.auto=true"), ({"allowAnonymousLogin": False}, "keeps no client out"), ({"maxClientCnxns": "many"}, "maxClientCnxns"),
     ({"securityContext": {"runAsUser": 7}}, "securityContext.runAsUser"), ({"service": {"tls": {"client_enable": True}}}, "tls.client.enabled"),
     ({"fullnameOverride": "z" * 53}, "52 characters"), ({"restore": {"to": "0x1"}}, "needs restore.from"), ({"command": ["sh"]}, "command"),
+    ({"tls": {"client": {"enable": True}}}, "tls.client.enabled"), ({"applications": {"a": {"reads": "b"}}}, "no other application"),
+    ({"applications": {"a": {"path": ["/a", "/b"]}, "b": {"path": "/b/c"}}}, "overlap"),
     ({"serviceAccount": {"create": False}}, "serviceAccount.name"), ({"serviceAccount": {"name": "default"}}, "serviceAccount.name"),
 ])
 def test_wrong_values_are_refused_with_a_reason(values: dict, reason: str) -> None:
@@ -109,3 +111,16 @@ def test_values_for_bitnamis_chart_have_their_effect() -> None:
     [container] = pods(documents)["spec"]["containers"]
     assert container["resources"]["limits"]["memory"] == "384Mi" and "runAsUser" not in container["securityContext"]
     assert [each["spec"]["ipFamilyPolicy"] for each in documents if each["kind"] == "Service"] == ["PreferDualStack"] * 2
+
+
+def test_backup_fits_a_cloud_account() -> None:
+    proxy = {"name": "HTTPS_PROXY", "value": "proxy.example.com"}
+    [pod] = [each["spec"]["template"]["spec"] for each in template(EVERYTHING | {"extraEnvVars": [proxy]}) if each["kind"] == "Deployment"]
+    assert pod["serviceAccountName"] == "zk-zookeeper" and not pod["automountServiceAccountToken"]
+    assert proxy in pod["containers"][0]["env"] and pod["initContainers"][0]["image"].startswith("example.com/rclone/rclone:")
+
+
+def test_gitops_keeps_the_settings_the_ca_and_the_backup() -> None:
+    objects = [each["metadata"] for each in template({"image": {"tag": "old"}, "tls": {"auto": True}, "backup": {"enabled": True}})]
+    kept = {each["name"] for each in objects if "Prune=false" in each.get("annotations", {}).get("argocd.argoproj.io/sync-options", "")}
+    assert kept == {f"zk-zookeeper-{name}" for name in ("settings", "ca", "backup")}

@@ -36,6 +36,11 @@ def test_backup_outlives_its_namespace(cluster: Namespace, tmp_path: pathlib.Pat
         cluster.aviary(0, "cli", "create", path, "kept")
         eventually(lambda: "created" in in_backup(cluster, "aviary", "history", path, "--data", "/backup/zookeeper"), 180, "the backup", 2)
 
+    def is_idle() -> bool:
+        known = set(tmp_path.rglob("*.tar"))
+        time.sleep(45)
+        return known == set(tmp_path.rglob("*.tar"))
+
     def install(restore: dict, more: dict) -> Namespace:
         space = Namespace()
         stack.callback(space.close)
@@ -49,14 +54,20 @@ def test_backup_outlives_its_namespace(cluster: Namespace, tmp_path: pathlib.Pat
     backup = {"backup": {"enabled": True, "remote": "store:backups/zk", "rotate": "20s"}}
     with contextlib.ExitStack() as stack:
         stack.enter_context(running(cluster, RCLONE, "serve", "s3", "--addr", f"{NODE}:9000", "--auth-key", "test,secret", tmp_path))
+        cluster.helm(values | {"backup": backup["backup"] | {"rotate": "1h"}, "extraEnvVars": [{"name": "RCLONE_S3_SECRET_ACCESS_KEY", "value": "wrong"}]})
+        eventually(lambda: "SignatureDoesNotMatch" in cluster.kubectl("logs", f"deploy/{cluster.name}-backup"), 240, "the wrong key", 2)
+        time.sleep(20)
+        assert "readyReplicas" not in cluster.get("deploy", f"{cluster.name}-backup")["status"]
         cluster.helm(values | backup)
         cluster.wait_members(3)
+        cluster.kubectl("rollout", "status", f"deploy/{cluster.name}-backup")
         write("/early")
         time.sleep(1)
         moment = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
         write("/late")
-        known = set(tmp_path.rglob("*.tar"))
-        eventually(lambda: set(tmp_path.rglob("*.tar")) - known, 120, "an object", 1)
+        eventually(lambda: any(b"/late" in each.read_bytes() for each in tmp_path.rglob("*.tar")), 120, "an object", 1)
+        eventually(is_idle, 200, "two rotations without an upload")
+
         clone = install({"to": moment}, {"replicaCount": 1, "tls": {"revoked": ["abc1"]}})
         clone.wait_members(1)
         clone.aviary(0, "cli", "create", "/served")

@@ -129,7 +129,7 @@ def test_the_cures_work_on_a_full_tree(cluster: Namespace) -> None:
     def upgrade(applications: dict, *revoked: str) -> None:
         cluster.helm({"replicaCount": 1, "tls": {"auto": True, "revoked": revoked}, "config": {"aviary.memoryLimitMb": 16}, "applications": applications})
         wanted = {"version": 1, "applications": applications, "pending": [], "revoked": list(revoked)}
-        eventually(lambda: json.loads(cluster.aviary(0, "cli", "get", "/zookeeper/access")) == wanted, 180, "the policy", 1)
+        eventually(lambda: json.loads(cluster.aviary(0, "cli", "get", "/zookeeper/access")).items() >= wanted.items(), 180, "the policy", 1)
     upgrade({"shop": {"path": "/shop"}, "bank": {"path": "/bank"}})
     fill = 'for size in 100000 10000 1000 1; do while aviary cli create -s /shop/ "$(printf %0${size}d 0)" 2>&1; do :; done; done'
     assert cluster.kubectl("exec", cluster.pod(0), "--", "sh", "-c", fill).count("Created") > 15

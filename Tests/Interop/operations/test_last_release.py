@@ -1,6 +1,8 @@
 """An ensemble that the last release has made is upgraded under load, changed and rolled back, with the commands of UPGRADING.md."""
 import filecmp
 import json
+import re
+import shlex
 import shutil
 import subprocess
 
@@ -170,3 +172,23 @@ def test_two_releases_share_one_record(machines, launcher, aviary, tmp_path):
             assert (each.folder / "home/orders/begun").read_text() == site and record.read_text() == settled
     finally:
         new.switch_off()
+
+
+@pytest.mark.parametrize("is_off", [False, True])
+def test_the_acls_of_the_last_release_are_undone(is_off, aviary, tmp_path, kazoo):
+    if "applications" not in aviary.do("schema"):
+        pytest.skip("this release has no applications; AVIARY_RELEASED_BIN can name a later one")
+    spec, new, keys = tmp_path / "orders.yaml", Launcher(tmp_path), "servers: 3\ntls: auto\nsupervise: false\n"
+    spec.write_text(keys + "applications: {shop: {path: /teams/shop}}")
+    aviary.do("up", spec, "--detach")
+    aviary.do("cli", "create", "/teams/shop/old")
+    spec.write_text(keys + "applications: off")
+    if is_off:
+        aviary.do("apply", spec)
+    new.do("roll", "--binary", places.aviary_binary())
+    code, _, said = new("apply", spec, "--undo-acls")
+    assert code == is_off and "release 0.2" in said, said
+    for advice in re.findall(": aviary (.*)", said):
+        new.do(*shlex.split(advice))
+    other = kazoo(new.addresses(), **closed.application(new.do, tmp_path / "other"))
+    assert all(other.create(f"{parent}/new") for parent in ("", "/teams", "/teams/shop/old")) and "ACL" not in new.do("doctor")

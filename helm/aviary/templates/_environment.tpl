@@ -42,8 +42,17 @@
 
 {{/* The variables that running pods take from a ConfigMap. No roll would stop at a bad value, so the chart refuses it. */}}
 {{- define "aviary.live" -}}
+{{- if include "aviary.isLive" . }}{{ include "aviary.liveKeys" . }}{{ end }}
+{{- end }}
+
+{{- define "aviary.isLive" -}}
 {{- $v := .Values }}
-{{- if ternary (empty (or $v.image.tag $v.image.digest)) $v.liveSettings (not (kindIs "bool" $v.liveSettings)) }}
+{{- if ternary (empty (or $v.image.tag $v.image.digest)) $v.liveSettings (not (kindIs "bool" $v.liveSettings)) }}true{{ end }}
+{{- end }}
+
+{{- define "aviary.liveKeys" -}}
+{{- $v := .Values }}
+{{- $isLive := include "aviary.isLive" . }}
 {{- $keys := .Files.Get "live-keys.json" | fromJson }}
 {{- $least := $keys.least }}
 {{- $forms := $keys.forms }}
@@ -55,20 +64,19 @@
 {{- if hasKey $least $key }}
 {{- $isGood = and (regexMatch `^-?\d{1,10}$` $value) (ge (int64 $value) (int64 (get $least $key))) (le (int64 $value) 2147483647) }}
 {{- end }}
-{{- if not $isGood }}{{ fail (printf "\n\n- config: %s is no value for %s" $value $key) }}{{ end }}
-{{- $_ := set $live (include "aviary.variable" $key) $value }}
+{{- if and $isLive (not $isGood) }}{{ fail (printf "\n\n- config: %s is no value for %s" $value $key) }}{{ end }}
+{{- if $isGood }}{{ $_ := set $live (include "aviary.variable" $key) $value }}{{ end }}
 {{- end }}
 {{- end }}
 {{- $shortest := int64 ($config.minSessionTimeout | default "-1") }}
 {{- if lt $shortest 0 }}{{ $shortest = mul 2 $config.tickTime }}{{ end }}
 {{- $longest := int64 ($config.maxSessionTimeout | default "-1") }}
 {{- if lt $longest 0 }}{{ $longest = mul 20 $config.tickTime }}{{ end }}
-{{- if lt $longest $shortest }}
+{{- if and $isLive (lt $longest $shortest) }}
 {{- fail (printf "\n\n- maxSessionTimeout must be at least %d: minSessionTimeout, or two ticks" $shortest) }}
 {{- end }}
 {{- range include "aviary.render" (list . $v.extraEnvVars) | fromYamlArray }}{{ $live = omit $live .name }}{{ end }}
 {{- set $live "AVIARY_POD_SETTINGS" (keys $live | sortAlpha | join " ") | toYaml }}
-{{- end }}
 {{- end }}
 
 {{/* The variables of a server. None of them depends on the number of replicas, so scaling restarts no pod. */}}
@@ -119,4 +127,19 @@
 {{- $variables = append $variables (dict "name" $key "valueFrom" (dict "secretKeyRef" $source)) }}
 {{- end }}
 {{- concat $variables $own | toYaml }}
+{{- end }}
+
+{{/* The objects from which a server gets variables, as sources of a volume without files. The kubelet forgets an object that no volume uses,
+and then cannot restart the server without the API server. */}}
+{{- define "aviary.variableSources" -}}
+{{- $maps := list (tpl (.Values.extraEnvVarsCM | default "") .) }}
+{{- $secrets := list (tpl (.Values.extraEnvVarsSecret | default "") .) }}
+{{- if include "aviary.isLive" . }}{{ $maps = append $maps (print (include "aviary.fullname" .) "-settings") }}{{ end }}
+{{- range include "aviary.environment" . | fromYamlArray }}
+{{- $maps = append $maps ((.valueFrom).configMapKeyRef).name }}
+{{- $secrets = append $secrets ((.valueFrom).secretKeyRef).name }}
+{{- end }}
+{{- range $kind, $names := dict "configMap" $maps "secret" $secrets }}{{ range $number, $name := compact $names | uniq }}
+- {{ $kind }}: {name: {{ quote $name }}, optional: true, items: [{key: aviary-none, path: {{ $kind }}{{ $number }}}]}
+{{- end }}{{ end }}
 {{- end }}

@@ -78,3 +78,10 @@ labels:
 annotations: {{- include "aviary.merged" (list .root .annotations .root.Values.commonAnnotations) | nindent 2 }}
 {{- end }}
 {{- end }}
+
+{{/* The annotations of an object that Helm, Argo CD and Flux must not delete. */}}
+{{- define "aviary.kept" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+kustomize.toolkit.fluxcd.io/prune: disabled
+{{- end }}

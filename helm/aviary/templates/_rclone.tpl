@@ -1,8 +1,10 @@
 {{/* The image has no rclone. An init container copies the program from rclone's own image. */}}
 
 {{- define "aviary.rcloneContainer" -}}
+{{- $image := (.Values.rclone).image | default "rclone/rclone:1.71" }}
+{{- $hasRegistry := regexMatch "^([^/]*[.:][^/]*|localhost)/" $image -}}
 - name: rclone
-  image: {{ (.Values.rclone).image | default "rclone/rclone:1.71" | quote }}
+  image: {{ list (ternary "" (.Values.global).imageRegistry $hasRegistry) $image | compact | join "/" | quote }}
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   command: [sh, -c, 'cp "$(command -v rclone)" /run/aviary/tools/']
   securityContext: {{- include "aviary.securityContext" (list . .Values.containerSecurityContext) | nindent 4 }}

@@ -3,6 +3,7 @@
 {{- $v := .Values }}
 {{- $unused := dict
   "heapSize" "there is no Java heap; set `resources`"
+  "replicas" "set `replicaCount`"
   "listenOnAllIPs" "a server always listens at all addresses of its pod"
   "volumePermissions" "`podSecurityContext.fsGroup` gives the volumes to the server"
   "diagnosticMode" "use `kubectl debug`"
@@ -13,6 +14,9 @@
 {{- end }}
 {{- range $key, $reason := $unused }}{{ if hasKey $v $key }}
 {{ $key }} has no effect: {{ $reason }}.
+{{- end }}{{ end }}
+{{- range list "metrics" "persistence" "networkPolicy" }}{{ if hasKey (get $v .) "enable" }}
+{{ . }}.enable has no effect: set `{{ . }}.enabled`.
 {{- end }}{{ end }}
 {{- if $v.image.debug }}
 image.debug has no effect: set `logLevel`.

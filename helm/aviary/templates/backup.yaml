@@ -16,7 +16,7 @@
 {{- if not .existingClaim }}
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {{- include "aviary.metadata" (dict "root" $ "name" $name "component" "backup" "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+metadata: {{- include "aviary.metadata" (dict "root" $ "name" $name "component" "backup" "annotations" (include "aviary.kept" $)) | nindent 2 }}
 spec:
   accessModes: [ReadWriteOnce]
   resources: {requests: {storage: {{ .size }}}}
@@ -55,6 +55,8 @@ spec:
         aviary/client: {{ print "zookeeper.client.secure=true\n" (printf $stores "zookeeper.ssl") | quote }}
         {{- end }}
     spec:
+      # For a cloud's role. Without the token, the pod has none of the account's rights in Kubernetes.
+      serviceAccountName: {{ include "aviary.serviceAccount" $ }}
       automountServiceAccountToken: false
       {{- include "aviary.podSettings" $ | nindent 6 }}
       {{- if .remote }}
@@ -71,12 +73,17 @@ spec:
             - -c
             - |
               mkdir -p /backup/state && httpd -p 8080 -h /backup/state
+              rm -f /backup/writable
               trap 'kill $!; wait; exit' TERM
               while :; do
                 aviary backup /backup/zookeeper --keep={{ .keep }} --trial={{ .trial | default "1h" }} --server={{ $server }} \
                   {{- if .remote }}
-                  --rotate={{ .rotate | default "5m" }} --command='/run/aviary/tools/rclone --config /run/aviary/rclone/rclone.conf rcat -- \
-                    "$REMOTE/`cat /run/aviary/record/identity 2>/dev/null || echo {{ include "aviary.namespace" $ }}.{{ include "aviary.fullname" $ }}`/$AVIARY_BACKUP_START.tar"' \
+                  --rotate={{ .rotate | default "5m" }} --command='
+                    folder=`cat /run/aviary/record/identity 2>/dev/null || echo {{ include "aviary.namespace" $ }}.{{ include "aviary.fullname" $ }}`
+                    store() { /run/aviary/tools/rclone --config /run/aviary/rclone/rclone.conf rcat -- "$REMOTE/$folder/$AVIARY_BACKUP_START.$1"; }
+                    test -e /backup/writable || echo test | store test || exit
+                    touch /backup/writable
+                    store tar || { rm /backup/writable; exit 1; }' \
                   {{- end }}
                   --config=/run/aviary/config/zoo.cfg --credential=/run/aviary/admin/credential &
                 wait
@@ -89,12 +96,31 @@ spec:
             {{- with .remote }}
             - {name: REMOTE, value: {{ trimSuffix "/" . | replace "$" "$$" | quote }}}
             - {name: TMPDIR, value: /backup}
+            # Also an idle tree needs a new object now and then, because a lifecycle rule deletes the old ones.
+            - {name: AVIARY_BACKUP_IDLE_SECONDS, value: "21600"}
+            {{- range include "aviary.render" (list $ $.Values.extraEnvVars) | fromYamlArray }}
+            {{- if not (regexMatch "^(ZOO|AVIARY_|REMOTE$|TMPDIR$)|JVMFLAGS$" .name | or (.valueFrom).resourceFieldRef) }}
+            - {{ toJson . }}
+            {{- end }}
+            {{- end }}
             {{- end }}
             {{- if $isAuto }}
             - {name: AVIARY_CLIENT_CONFIGURATION, value: /run/aviary/tls/client.properties}
             {{- end }}
-          # Ready: it has all changes but those of the last ten seconds.
-          readinessProbe: {exec: {command: [aviary, backup, --status, /backup/zookeeper]}, periodSeconds: 10, timeoutSeconds: 15}
+          {{- if and .remote (or $.Values.extraEnvVarsCM $.Values.extraEnvVarsSecret) }}
+          envFrom:
+            {{- with $.Values.extraEnvVarsCM }}
+            - configMapRef: {name: {{ tpl . $ | quote }}}
+            {{- end }}
+            {{- with $.Values.extraEnvVarsSecret }}
+            - secretRef: {name: {{ tpl . $ | quote }}}
+            {{- end }}
+          {{- end }}
+          # Ready: it has all changes but those of the last ten seconds, and the last upload has worked.
+          readinessProbe:
+            exec: {command: [sh, -c, "{{ if .remote }}test -e /backup/writable && {{ end }}aviary backup --status /backup/zookeeper"]}
+            periodSeconds: 10
+            timeoutSeconds: 15
           volumeMounts:
             - {name: backup, mountPath: /backup}
             {{- if .remote }}

@@ -12,9 +12,15 @@ rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [watch]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ensemble], verbs: [get, watch, patch]}
-  {{- if include "aviary.live" . }}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-settings], verbs: [watch]}
-  {{- end }}
+  # A rollback must replace a pod that is down. The names leave room for `kubectl scale`.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range until (int (max 9 .Values.replicaCount)) }}
+      - {{ $name }}-{{ . }}
+      {{- end }}
+    verbs: [get, delete]
   {{- if not .Values.admin.existingSecret }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
   {{- end }}

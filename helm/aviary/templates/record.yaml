@@ -15,7 +15,7 @@ type: Opaque
 # The first pod writes the CA here. It outlives the release, as the volumes and the certificates of applications do.
 apiVersion: v1
 kind: Secret
-metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-ca" "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-ca" "annotations" (include "aviary.kept" $)) | nindent 2 }}
 type: Opaque
 {{- end }}
 {{- range include "aviary.certified" . | fromJsonArray }}

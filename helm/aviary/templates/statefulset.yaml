@@ -3,6 +3,7 @@
 {{- $claims := dict "data" $v.persistence }}
 {{- if $v.dataLogDir }}{{ $_ := set $claims "data-log" $v.persistence.dataLogDir }}{{ end }}
 {{- $fetches := and ($v.restore).from (not (hasPrefix "/" $v.restore.from)) }}
+{{- $sources := include "aviary.variableSources" . | trim }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "aviary.metadata" (dict "root" . "annotations" (include "aviary.wishes" .)) | nindent 2 }}
@@ -27,7 +28,7 @@ spec:
     spec:
       serviceAccountName: {{ include "aviary.serviceAccount" . }}
       automountServiceAccountToken: true
-      terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds | default (ternary 86400 120 (empty $v.sidecars)) | int }}
+      terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds | default (ternary 300 120 (empty $v.sidecars)) | int }}
       {{- include "aviary.podSettings" . | nindent 6 }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (fromYaml $selector)) }}
       {{- if $v.affinity }}
@@ -98,6 +99,9 @@ spec:
             - {name: data-log, mountPath: {{ quote . }}}
             {{- end }}
             - {name: admin, mountPath: /run/aviary/admin, readOnly: true}
+            {{- if $sources }}
+            - {name: aviary-variables, mountPath: /run/aviary/variables, readOnly: true}
+            {{- end }}
             {{- if $v.tls.auto }}
             - {name: tls-ca, mountPath: /run/aviary/ca, readOnly: true}
             - {name: tls-own, mountPath: /run/aviary/tls}
@@ -122,6 +126,11 @@ spec:
             secretName: {{ include "aviary.adminSecret" . | quote }}
             items: [{key: credential, path: credential}]
             optional: {{ empty $v.admin.existingSecret }}
+        {{- with $sources }}
+        - name: aviary-variables
+          projected:
+            sources: {{- nindent 14 . }}
+        {{- end }}
         {{- if $v.tls.auto }}
         - {name: tls-ca, secret: {secretName: {{ include "aviary.fullname" . }}-ca, optional: true}}
         - {name: tls-own, emptyDir: {medium: Memory}}

@@ -41,6 +41,9 @@
 {{- if not (has (toJson $value) (list (get $v.podSecurityContext $key | toJson) (get $v.containerSecurityContext $key | toJson))) }}
 {{- $wrong = append $wrong (printf "securityContext.%s belongs below podSecurityContext or containerSecurityContext" $key) }}
 {{- end }}{{ end }}{{ end }}
+{{- range $group := list "tls" "auth" }}{{ range $kind := list "client" "quorum" }}{{ with get (get $v $group) $kind }}
+{{- if and .enable (not .enabled) }}{{ $wrong = append $wrong (printf "%[1]s.%[2]s.enable turns nothing on: set %[1]s.%[2]s.enabled" $group $kind) }}{{ end }}
+{{- end }}{{ end }}{{ end }}
 {{- if and ($v.restore).to (not $v.restore.from) }}{{ $wrong = append $wrong "restore.to needs restore.from" }}{{ end }}
 {{- if and $v.backup.remote (not $v.backup.enabled) }}{{ $wrong = append $wrong "backup.remote needs backup.enabled=true" }}{{ end }}
 {{- if $v.auth.enabled }}{{ $wrong = append $wrong "auth.enabled and its neighbors are below auth.client now" }}{{ end }}
@@ -75,6 +78,7 @@
 {{- end }}
 {{- if kindIs "map" $v.applications }}
 {{- if $v.config.skipACL }}{{ $wrong = append $wrong "applications need ACLs: remove config.skipACL" }}{{ end }}
+{{- $owners := dict }}
 {{- range $app, $own := $v.applications }}{{ if $own }}
 {{- if and (or $own.certificate (not $own.login)) (not (or $v.tls.auto (and $v.tls.client.enabled (has $v.tls.client.auth (list "want" "need"))))) }}
 {{- $wrong = append $wrong (printf "applications.%s needs a certificate or a login: set tls.auto=true, or tls.client.auth=need, or its login" $app) }}
@@ -82,9 +86,19 @@
 {{- if and $own.login (not (or $v.auth.enabled $v.auth.client.enabled (contains "SASLAuthenticationProvider" (toJson $v)))) }}
 {{- $wrong = append $wrong (printf "applications.%s.login needs auth.client.enabled=true" $app) }}
 {{- end }}
-{{- range $other, $its := $v.applications }}{{ if and $its (ne $app $other) (hasPrefix (print $own.path "/") (print $its.path "/")) }}
-{{- $wrong = append $wrong (printf "the paths of the applications %s and %s overlap" $app $other) }}
+{{- range $path := ternary (list $own.path) $own.path (kindIs "string" $own.path) }}
+{{- range $its, $other := $owners }}{{ if or (hasPrefix (print $path "/") (print $its "/")) (hasPrefix (print $its "/") (print $path "/")) }}
+{{- $wrong = append $wrong (printf "the paths of the applications %s and %s overlap" $other $app) }}
+{{- end }}{{ end }}
+{{- $_ := set $owners $path $app }}
+{{- end }}
+{{- range ternary (list $own.reads) $own.reads (kindIs "string" $own.reads) }}{{ if or (eq . $app) (not (get $v.applications .)) }}
+{{- $wrong = append $wrong (printf "applications.%s reads %s, which is no other application" $app .) }}
 {{- end }}{{ end }}
 {{- end }}{{ end }}
 {{- end }}
+{{- if and .Release.IsUpgrade (kindIs "invalid" $v.applications) }}
+{{- if lookup "apps/v1" "StatefulSet" (include "aviary.namespace" .) $name | dig "metadata" "annotations" "aviary/applications" "" | hasPrefix "{" }}
+{{- $wrong = append $wrong "the release has applications, and these values have none. To serve every client: --set applications=off. To serve none: --set-json 'applications={}'" }}
+{{- end }}{{ end }}
 {{- with $wrong }}{{ fail (printf "\n\n- %s" (join "\n- " .)) }}{{ end }}
