@@ -69,7 +69,7 @@ class Faults:
             end = time.monotonic() + seconds
             while time.monotonic() < end:
                 fault = self.random.choice((self.delete, self.evict, self.kill, self.scale, self.scale, self.roll, self.lose_volumes,
-                                            self.mistype, self.change_port, self.replace, self.lose_rights, self.roll_by_names))
+                                            self.mistype, self.change_port, self.replace, self.lose_rights, self.roll_by_names, self.go_back))
                 self.run.say(f"{fault.__name__} {fault(self.random.randrange(self.pods.count))}")
                 self.counts[fault.__name__] += 1
                 time.sleep(self.random.uniform(0, 12))
@@ -119,6 +119,19 @@ class Faults:
             time.sleep(20)
             self.space.kubectl("set", "image", f"statefulset/{self.space.name}", f"zookeeper={image}")
         return self.judge(writer)
+
+    def go_back(self, ordinal: int) -> str:
+        """A roll whose template fails at one ordinal, and `rollout undo`."""
+        if self.pods.count < 3:
+            return "not with one pod"
+        self.pods.wait_ready()
+        own, writer = self.space.pods()[0]["spec"]["containers"][0], self.space.writer()
+        check = {"name": "check", "image": own["image"], "securityContext": own["securityContext"],
+                 "command": ["sh", "-c", f"test $HOSTNAME != {self.space.pod(ordinal)}"]}
+        self.space.kubectl("patch", "statefulset", self.space.name, "-p", json.dumps({"spec": {"template": {"spec": {"initContainers": [check]}}}}))
+        eventually(lambda: "initContainers" in self.space.pods()[ordinal]["spec"], 300, "the failed pod", 1)
+        self.space.kubectl("rollout", "undo", "statefulset", self.space.name)
+        return f"from {self.space.pod(ordinal)} {self.judge(writer)}"
 
     def change_port(self, ordinal: int) -> str:
         self.pods.wait_ready()

@@ -5,7 +5,7 @@ import pytest
 
 from harness.hosts import Hosts
 from harness.life.members import BAD_HOST, Walk
-from harness.life.steps import complete_backup, cure, live, restore, use_standby
+from harness.life.steps import complete_backup, cure, go_back, live, restore, use_standby
 from harness.life.world import World
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(1200), pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a full disk")]
@@ -21,13 +21,14 @@ def test_a_short_life(tmp_path):
     live(World(0, "process", tmp_path, None, None), 3)
 
 
-def test_cures_at_the_limits(tmp_path):
+@pytest.mark.parametrize("step", [cure, go_back])
+def test_one_step_again_and_again(step, tmp_path):
     world = World(0, "process", tmp_path, None, None)
     world.spec |= {"tls": "auto", "supervise": True, "backup": {"folder": str(world.backup)}}
     try:
         world.begin()
         for _ in range(4):
-            cure(world)
+            step(world)
             world.check()
     finally:
         world.end()

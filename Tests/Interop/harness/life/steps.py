@@ -1,4 +1,5 @@
 """What happens in an operator's life. A step returns False, and does nothing, if it does not fit the ensemble."""
+import copy
 import os
 import shutil
 import signal
@@ -175,6 +176,26 @@ def interrupt(world: World) -> None:
     world.follow_advice(command.communicate(timeout=120)[1].partition("interrupted")[2])
 
 
+def go_back(world: World) -> None:
+    """Applies an edit, whole or in part, and then the former spec."""
+    if world.hosts:
+        present_servers(world)
+    former = copy.deepcopy(world.spec)
+    world.random.choice([edit_setting, edit_size])(world)
+    if takes_data := "tls" in former and world.random.random() < 0.5:
+        world.spec["applications"] = {"mistake": {"path": "/shop"}}
+        world.stop_application()
+    command = world.aviary.begin("apply", world.write_spec())
+    world.say(f"  going back after {steps_until(command, world.random.choice([2, 4, 1000]))}")
+    command.kill()
+    command.communicate()
+    world.spec = former
+    world.last_id += 1
+    world.do("apply", world.write_spec(), *(["--undo-acls"] if takes_data and "applications" not in former else []))
+    if takes_data:
+        world.start_application()
+
+
 def kill(world: World) -> None:
     world.do("kill", any_server(world)["id"])
 
@@ -283,7 +304,7 @@ def use_standby(world: World) -> bool | None:
 
 
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
-         use_old_copy, two_machines, move_leader, share, revoke, cure, use_standby)
+         use_old_copy, two_machines, move_leader, share, revoke, cure, use_standby, go_back)
 
 
 def live(world: World, count: int) -> None:
