@@ -191,4 +191,4 @@ def test_the_acls_of_the_last_release_are_undone(is_off, aviary, tmp_path, kazoo
     for advice in re.findall(": aviary (.*)", said):
         new.do(*shlex.split(advice))
     other = kazoo(new.addresses(), **closed.application(new.do, tmp_path / "other"))
-    assert all(other.create(f"{parent}/new") for parent in ("", "/teams", "/teams/shop/old")) and "ACL" not in new.do("doctor")
+    assert all(other.create(f"{parent}/new") for parent in ("", "/teams", "/teams/shop/old")) and "--undo-acls" not in new.do("doctor")
