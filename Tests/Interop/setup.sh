@@ -50,7 +50,7 @@ system_packages() {
     command -v javac >/dev/null || wanted+=(default-jdk-headless)
     command -v busybox >/dev/null || wanted+=(busybox-static)
     Tests/Interop/debian.sh install "${wanted[@]}"
-    Tests/Interop/debian.sh unpack openssh-server prometheus krb5-kdc krb5-admin-server krb5-user
+    Tests/Interop/debian.sh unpack openssh-server prometheus collectd-core krb5-kdc krb5-admin-server krb5-user
 }
 
 # python_packages NAME ARGUMENTS OF PIP...: the file venv/NAME records what is installed.

@@ -6,15 +6,16 @@ import Tree
 // The list of all metrics for monitors.
 
 extension ServerReport {
+    /// The oldest keys come first, because collectd reads only 4 KiB.
     var samples: [MetricSample] {
         [
             MetricSample("version", .text(settings.description.version)),
             MetricSample("server_state", .text(modeName)),
-        ] + adminSamples + peerSamples + gaugeSamples + metrics.samples + quotaSamples
-            + tracingSamples + plainClientSamples + applicationSamples
+        ] + adminSamples + peerSamples + gaugeSamples + leaderSamples
             + settings.description.processFigures().map {
                 MetricSample($0.key, .decimal($0.value))
-            } + leaderSamples
+            } + metrics.samples + quotaSamples + tracingSamples + plainClientSamples
+            + applicationSamples
     }
 
     /// The port at which other servers ask for their part of the console.
