@@ -348,4 +348,5 @@ def test_observers_and_groups_of_a_spec(cluster: Namespace, tmp_path: pathlib.Pa
 
 
 def test_random_faults(cluster: Namespace) -> None:
-    cluster.run(sys.executable, places.TORTURE / "pods.py", "--seconds", 90, "--seed", 1, "--inside")
+    """This seed begins with a failed roll and its rollback."""
+    cluster.run(sys.executable, places.TORTURE / "pods.py", "--seconds", 90, "--seed", 23, "--inside")
