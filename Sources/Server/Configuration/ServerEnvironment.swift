@@ -144,6 +144,13 @@ package struct ServerEnvironment: Equatable, Sendable {
         return properties
     }
 
+    /// Returns the value of each key that these options or these lines of zoo.cfg set.
+    package func values(with entries: [PropertiesFile.Entry]) -> [String: String] {
+        Dictionary((JavaOptions.read(javaFlags).settings + entries).map { ($0.key, $0.value) }) {
+            $1
+        }
+    }
+
     /// The options that name the JAAS file and krb5.conf, or decide the ids of logins, as keys of zoo.cfg.
     package var loginSettings: [PropertiesFile.Entry] {
         let keys =

@@ -135,11 +135,16 @@ def test_a_signal_lets_a_server_read_its_file(server, kazoo):
     client = kazoo(server.address)
     reload("The settings stay as they are", {"maxSessionTimeout": 9000, "snapCount": "many"})
     assert server.session().timeout_ms == 30000
-    reload("Reloaded the settings", {"snapCount": 4, "audit.enable": "true", "autopurge.purgeInterval": "1s", "tickTime": 9999,
+    reload("Reloaded the settings", {"snapCount": 4, "audit.enable": "true", "autopurge.purgeInterval": "1s", "tickTime": 3000,
                                      "4lw.commands.whitelist": "conf"})
     assert server.session().timeout_ms == 9000 and "tickTime=2000" in server.word("conf") and server.word("ruok") != "imok"
     eventually(lambda: client.set("/", b"x") and not (server.data / "version-2/snapshot.0").exists(), 60, "snapshots and a purge")
     assert "operation=setData" in server.log
+    assert "wait for a restart: tickTime from 2000 to 3000\n" in server.log
+    reload("The settings stay as they are", {"tickTime": "2s"})
+    server.cfg.with_name("java.env").write_text("JVMFLAGS='-Dzookeeper.globalOutstandingLimit=77 -Dzookeeper.skipACL=yes'\n")
+    reload("globalOutstandingLimit from its default to 77", {"tickTime": 2000, "maxClientCnxs": 9})
+    assert "skipACL from its default to yes" in server.log and "did you mean maxclientcnxns" in server.log.lower()
     reload("Reloaded the settings", {"maxClientCnxns": 1})
     with pytest.raises(zkwire.Disconnected):
         server.session()

@@ -55,13 +55,24 @@ struct MembershipFilesTests {
         #expect(log.lines.isEmpty)
     }
 
+    @Test func `a change of members keeps the edits of zoo cfg, but not an empty file`() throws {
+        let files = try started()
+        for (version, edited) in [(Int64(7), Self.text + "initLimit=30\r\n"), (8, "")] {
+            fileSystem.install(Array(edited.utf8), at: "/conf/zoo.cfg")
+            try files.committed(try Self.membership(version, 1...3))
+            let wanted =
+                Self.text + "initLimit=30\ndynamicConfigFile=/conf/zoo.cfg.dynamic.\(version)\n"
+            #expect(try AtomicFile.read("/conf/zoo.cfg", in: fileSystem) == Array(wanted.utf8))
+        }
+    }
+
     @Test func aPortWithoutTLSThatAChangeHasClosedStaysClosed() throws {
         let words = "dataDir=/data\nreconfigEnabled=true\nclientPort=2181\n"
         let text = Array(words.utf8)
         let configuration = ServerConfiguration.parse(words, file: "zoo.cfg").configuration
         try fileSystem.makeDirectory("/conf")
-        fileSystem.install(text, at: "/conf/zoo.cfg")
         func hasPort(after lines: [String]) throws -> Bool {
+            fileSystem.install(text, at: "/conf/zoo.cfg")
             let memberships = try lines.enumerated().map { version, line in
                 try Membership(
                     text: Array("server.1=a:1:2:participant\(line)\nversion=\(version)".utf8))

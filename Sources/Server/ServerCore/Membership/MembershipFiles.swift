@@ -12,7 +12,9 @@ package final class MembershipFiles {
     private let places: Places
     private let server: ServerID
     /// The settings that zoo.cfg keeps when it is rewritten.
-    package var entries: [PropertiesFile.Entry]
+    private var entries: [PropertiesFile.Entry]
+    /// The content of zoo.cfg at the start, or after the last rewrite.
+    private var knownText: [UInt8]
     private let fileSystem: any FileSystem
     private let report: (LogLevel, String) -> Void
     private var current: Membership
@@ -33,6 +35,7 @@ package final class MembershipFiles {
         self.places = Places(path, configuration)
         self.server = server
         self.entries = configuration.entries
+        self.knownText = text
         self.current = membership
         self.fileSystem = fileSystem
         self.report = report
@@ -89,9 +92,16 @@ package final class MembershipFiles {
         } else if own?.client != nil {
             isPlainPortClosed = false
         }
+        // An editor may be in the middle of saving the file.
+        if let saved = try AtomicFile.read(places.configuration, in: fileSystem), saved != knownText
+        {
+            let edited = PropertiesFile(FileText.decode(saved))
+            if edited["dataDir"] != nil { entries = edited.entries.map(\.escaped) }
+        }
         let text = DynamicFile.rewrite(
             entries, dynamicFile: path, own: own, isPlainPortClosed: isPlainPortClosed)
         try AtomicFile.write(Array(text.utf8), to: places.configuration, in: fileSystem)
+        knownText = Array(text.utf8)
     }
 
     /// Saves the members in the data directory, because the folder of zoo.cfg is not writable.

@@ -1,4 +1,5 @@
 import AviaryJute
+import AviaryRecords
 import Configuration
 import Dispatch
 import NIOCore
@@ -56,7 +57,8 @@ extension RunningServer {
             guard let saved = try ServerFiles.content(of: files.path, in: fileSystem) else {
                 throw problem("there is no such file")
             }
-            let next = try checked(wanted ?? saved, logins: logins)
+            let options = wanted == nil ? try readAsAtStart(saved) : present.options
+            let next = try checked(wanted ?? saved, options, logins: logins)
             if let wanted { try save(LiveKeys.text(saved, withThoseOf: wanted)) }
             adopt(next, host)
             return nil
@@ -70,15 +72,54 @@ extension RunningServer {
         ConfigurationProblem(.error, message, file: files.path, line: nil)
     }
 
-    private func checked(_ wanted: String, logins: String?) throws -> ServerFiles {
+    /// Checks all of zoo.cfg and the scripts beside it, logs what has no effect now, and returns the options.
+    private func readAsAtStart(_ text: String) throws -> ServerEnvironment {
+        var options = files.environment
+        let ofScripts = ServerFiles.source(beside: files.path, into: &options, in: fileSystem)
+        options.isExplained = true
+        options.isStart = true
+        let parsed = ServerConfiguration.parse(text, file: files.path, environment: options)
+        let problems = ofScripts + parsed.problems
+        if let first = problems.first(where: { $0.severity == .error }) { throw first }
+        for problem in problems { serverLog.write(.warning, problem.description) }
+        let old = files.options.values(with: PropertiesFile(FileText.decode(files.text)).entries)
+        let new = options.values(with: parsed.configuration.entries)
+        let waiting = Self.changes(old, new) { key in
+            // The server itself moves these keys to the dynamic file.
+            let isMoved =
+                key == "dynamicConfigFile"
+                || new[key] == nil
+                    && (Membership.isKey(key) || key == "peerType" || key.hasPrefix("clientPort"))
+            return !LiveKeys.contains(key) && !(isMoved && files.configuration.reconfigEnabled)
+        }
+        if !waiting.isEmpty {
+            serverLog.write(
+                .warning, "These changes wait for a restart: \(waiting.joined(separator: ", "))")
+        }
+        return options
+    }
+
+    private static func changes(
+        _ old: [String: String], _ new: [String: String], of isMeant: (String) -> Bool
+    ) -> [String] {
+        Set(old.keys).union(new.keys).filter { old[$0] != new[$0] && isMeant($0) }.sorted().map {
+            isSecret($0)
+                ? $0 : "\($0) from \(old[$0] ?? "its default") to \(new[$0] ?? "its default")"
+        }
+    }
+
+    private func checked(_ wanted: String, _ options: ServerEnvironment, logins: String?) throws
+        -> ServerFiles
+    {
         let parsed = ServerConfiguration.parse(
             LiveKeys.text(FileText.decode(files.text), withThoseOf: wanted), file: files.path,
-            environment: files.options)
+            environment: options)
         // The lines of the merged text are not those of any file.
         if let first = parsed.problems.first(where: { $0.severity == .error }) {
             throw problem(first.message)
         }
         var next = present
+        next.options = options
         next.configuration.adoptLiveKeys(of: parsed.configuration)
         let problems = next.readLogins(in: fileSystem, copy: logins)
         if let first = problems.first(where: { $0.severity == .error }) { throw first }
@@ -102,14 +143,13 @@ extension RunningServer {
         let (old, new) = (former.configuration, next.configuration)
         let offer = ReloadFiles(beside: files.path).offer
         if FileChange.nanoseconds(offer) != nil { note(next.loginChecksum, in: offer) }
-        host.memberships?.entries = new.entries.map(\.escaped)
         host.tell { $0.reload(settings(), $1) }
         if (old.purgeInterval, old.purgeRetainCount) != (new.purgeInterval, new.purgeRetainCount) {
             schedulePurge(host)
         }
-        let keys = Set((old.entries + new.entries).map(\.key)).sorted().filter { key in
-            old.entries.last { $0.key == key }?.value != new.entries.last { $0.key == key }?.value
-        }
+        let keys = Self.changes(
+            former.options.values(with: old.entries), next.options.values(with: new.entries),
+            of: LiveKeys.contains)
         let changed = keys + (former.logins == next.logins ? [] : ["JAAS users"])
         let list = changed.isEmpty ? "no live key has changed" : changed.joined(separator: ", ")
         serverLog.write(.info, "Reloaded the settings: \(list)")

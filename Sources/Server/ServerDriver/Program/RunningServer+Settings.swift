@@ -97,7 +97,7 @@ extension RunningServer {
         return process + keys
     }
 
-    private static func isSecret(_ key: String) -> Bool {
+    static func isSecret(_ key: String) -> Bool {
         let key = key.lowercased()
         return key.hasSuffix("password") || key.hasSuffix("superdigest")
     }

@@ -33,6 +33,8 @@ struct ServerFiles {
     var warnings: [ConfigurationProblem] = []
     /// The options with which zoo.cfg was read.
     var options = ServerEnvironment()
+    /// The environment of the process, without the scripts beside zoo.cfg.
+    var environment = ServerEnvironment()
     /// The checksum of the JAAS file; empty if there is none.
     var loginChecksum = ""
     /// The launcher's last copy of the JAAS file, and what this process saw in the file at that time.
@@ -67,6 +69,7 @@ struct ServerFiles {
                     "there is no such file; give the path of a zoo.cfg, or run "
                         + "'aviary generate SPEC --out DIR' to make one"))
         }
+        let ofProcess = environment
         var environment = environment
         var problems = source(beside: absolute, into: &environment, in: fileSystem)
         // Options without effect are reported later, because the login file may use them.
@@ -80,6 +83,7 @@ struct ServerFiles {
             membership: parsed.configuration.membership)
         files.properties = environment.properties(parsed.configuration)
         files.options = options
+        files.environment = ofProcess
         problems += parsed.problems
         problems += files.readExporterRules(in: fileSystem)
         problems += files.findFormerFolders(in: fileSystem)
