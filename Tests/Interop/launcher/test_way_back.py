@@ -111,7 +111,7 @@ def test_the_clients_of_a_work_again(key, tmp_path, request):
         file.write_text(json.dumps(spec).replace("HERE", str(tmp_path)).replace("SPARE", spare))
         return file
 
-    case, aviary, file, spare = CASES[key], Launcher(tmp_path), tmp_path / "orders.yaml", ""
+    case, file, spare = CASES[key], tmp_path / "orders.yaml", ""
     (tmp_path / "aviary").symlink_to(places.aviary_binary())
     first = {"servers": [{"id": number} for number in (1, 2, 3)]} | copy.deepcopy(case.base)
     if first.get("runtime") == "ssh":
@@ -122,6 +122,8 @@ def test_the_clients_of_a_work_again(key, tmp_path, request):
     elif first.get("runtime") == "docker":
         first |= {"docker": {"image": request.getfixturevalue("module_engine").image}, "ports": places.free_port()}
     second = edited(first, key, case.value)
+    # It takes the address of the engine from the environment.
+    aviary = Launcher(tmp_path)
     request.addfinalizer(lambda: aviary("down", "--purge"))
     aviary.do("up", write(first), "--detach")
     options = closed.application(aviary.do, tmp_path / "shop") if first.get("tls") == TLS["tls"] else {}
