@@ -12,15 +12,9 @@ rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [watch]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ensemble], verbs: [get, watch, patch]}
+  {{- if include "aviary.isLive" . }}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-settings], verbs: [watch]}
-  # A rollback must replace a pod that is down. The names leave room for `kubectl scale`.
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range until (int (max 9 .Values.replicaCount)) }}
-      - {{ $name }}-{{ . }}
-      {{- end }}
-    verbs: [get, delete]
+  {{- end }}
   {{- if not .Values.admin.existingSecret }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
   {{- end }}
@@ -30,6 +24,14 @@ rules:
   {{- range include "aviary.certified" . | fromJsonArray }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-app-{{ . }}], verbs: [get, patch]}
   {{- end }}
+  # A rollback must replace a pod that is down. The names leave room for `kubectl scale`.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range until (int (max 9 .Values.replicaCount)) }}
+      - {{ $name }}-{{ . }}
+      {{- end }}
+    verbs: [get, delete]
   - {apiGroups: [""], resources: [events], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
