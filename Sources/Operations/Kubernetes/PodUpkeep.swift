@@ -87,20 +87,21 @@ final class PodUpkeep {
     private func replaceStranded(now: Double) async {
         for id in stranded.suspects(in: context.watch.state, now: now) where id != pod.id {
             let name = pod.name(of: id)
-            // The pod may not exist yet, and the Role of an earlier chart has no rights on pods.
-            guard let object = try? await context.api.get(.pods, name),
-                let set = context.watch.state.set,
-                StrandedPods.isStranded(object, in: set)
-            else { continue }
             do throws(LauncherError) {
+                let object = try await context.api.get(.pods, name)
+                guard let set = context.watch.state.set, StrandedPods.isStranded(object, in: set)
+                else { continue }
                 guard try await context.api.delete(.pods, name, ifStill: object) else { continue }
                 context.events.step(
                     "Replacing",
                     "\(name) is down with a withdrawn template, so \(pod.name) has deleted it")
             } catch {
+                // The pod may not exist yet, and the Role of an earlier chart has no rights on pods.
+                if error.description.contains("not found") { continue }
                 context.events.state(
                     .warning, "Waiting",
-                    "\(name) has a withdrawn template, so delete it: \(error.description)")
+                    "\(name) is down in a roll. If you have taken that roll back, delete the pod: \(error.description)"
+                )
             }
         }
     }

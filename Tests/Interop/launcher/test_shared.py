@@ -376,6 +376,9 @@ def test_one_command_undoes_the_acls_also_for_apache(site, kazoo, make_server):
     code, _, said = site("apply", site.spec("off"))
     assert code == 0 and "--undo-acls" in said and site.refuses(bank, "/moved") and "/, /moved, /teams/bank" in site.findings()["acls-left"]
     site.keys["tls"] = "off"
+    site.do("pause", "1")
+    assert "without TLS they may shut out every client" in site("apply", site.spec("off"), "--timeout", "1")[2]
+    site.do("resume", "1")
     code, _, said = site("apply", site.spec("off"), "--accept-outage")
     assert code == 1 and "no client could use /moved, /teams/bank" in said and closed.reads(site.all[0], shop, "/moved")
     assert "in 1 znode, such as /shop/private" in site.do("plan", site.spec("off"), "--undo-acls", "--accept-outage", code=2)
@@ -406,6 +409,10 @@ def test_the_layouts_of_kafka_and_hbase_fit(site, kazoo):
         "CN=reports at 127.0.0.1 can no longer read /hbase/master", "CN=shop at 127.0.0.1 can no longer create /controller"]
     right = wrong | {"shop": {"path": ["/brokers", "/controller", "/admin"]}, "reports": {"reads": "bank"}}
     assert site.json("apply", site.spec(right))["applications"]["warnings"] == []
+    earlier = site.folder / "earlier"
+    earlier.write_text("#!/bin/sh\necho 0.1.0\n")
+    earlier.chmod(0o755)
+    assert "release 0.1.0 would shut out" in site("roll", "--binary", earlier)[2]
     kafka.delete("/controller")
     site.do("plan", site.spec(right))
     assert kafka.create("/controller", ephemeral=True) and kafka.create("/admin") and reader.get("/hbase/master")[0] == b"here"

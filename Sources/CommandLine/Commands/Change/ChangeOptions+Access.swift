@@ -23,13 +23,21 @@ extension ChangeOptions {
         let undo = Remedy(
             .apply,
             source.undoWords + repeated)
+        let mayShutOut = losesTLS && new == .off
         // The change may be the cure for servers that do not answer.
-        guard let report = try? await ensemble.closedZnodes(with: new, seconds: min(timeout, 5))
-        else {
+        let seconds = mayShutOut && !acceptOutage ? timeout : min(timeout, 5)
+        guard let report = try? await ensemble.closedZnodes(with: new, seconds: seconds) else {
+            if mayShutOut, !acceptOutage {
+                throw LauncherError(
+                    .unreachable,
+                    "the ACLs cannot be read now, and without TLS they may shut out every client. Nothing was "
+                        ++ "changed. \(run: .doctor) says why. To go on anyway, add --accept-outage"
+                )
+            }
             return
                 "Warning: the ACLs cannot be read now. To undo those of former applications: \(undo)"
         }
-        if losesTLS, new == .off, !report.closedWithoutTLS.isEmpty {
+        if mayShutOut, !report.closedWithoutTLS.isEmpty {
             throw LauncherError(
                 "without TLS, no client could use \(report.closedWithoutTLS.joined(separator: ", ")): the ACLs there name "
                     ++ "certificates. Nothing was changed\(report.caution). To undo the ACLs first: \(undo)"

@@ -1,7 +1,10 @@
 import ArgumentParser
+import Configuration
 import Formats
 import Messages
 import Runtimes
+import ServerDriver
+import ServerHosts
 import Specs
 import SystemCalls
 
@@ -92,8 +95,24 @@ struct RollCommand: AsyncParsableCommand {
                     .misused,
                     "\(path) cannot be executed. To see why: ls -l \(path)")
             }
+            if let source = path ?? image { try checkRelease(of: source, desired.spec) }
             try desired.roll(ids, binary: path ?? image, mark: RollCommand.mark())
         }
+    }
+
+    /// Refuses an earlier release that would shut out applications of the spec.
+    private func checkRelease(of source: String, _ spec: EnsembleSpec) throws {
+        guard spec.applications?.hasListsOrReaders == true, !options.acceptOutage else { return }
+        let program = image == nil ? [source] : ["docker", "run", "--rm", source, "aviary"]
+        let version = Command.run(program + ["--version"], seconds: 600).output.prefix {
+            !$0.isNewline
+        }
+        guard version != AviaryVersion.number, ["0.1.", "0.2."].contains(where: version.hasPrefix)
+        else { return }
+        throw LauncherError(
+            "release \(String(version)) would shut out applications with a list of paths or with reads. Nothing was changed. "
+                ++ "Give each application one path and no reads, and type: \(run: .apply, "SPEC"). Or add --accept-outage"
+        )
     }
 
     /// Rolls servers that aviary did not start.
