@@ -20,6 +20,8 @@ struct PeerContext {
     /// A proposed configuration that other servers have reported and our log does not contain; see
     /// Election/ReportedMembership.swift.
     var reported: Membership?
+    /// The versions under which other servers know the fixed members of this one.
+    var versionsOfSameMembers: [ServerID: Int64] = [:]
     var effects = EffectList()
     /// The role that the replica was told last.
     private(set) var role = QuorumRole.looking

@@ -35,6 +35,7 @@ extension QuorumPeer {
                     ignore(notification, from: server)
                 case .received(let notification, let server, let isFirst):
                     let membership = configuration(of: notification, from: server)
+                    context.compare(membership, in: notification.configuration ?? [], of: server)
                     if !context.isHearsay(notification), !isFirst || !misplacesJoiner(membership) {
                         adopt(membership)
                     }

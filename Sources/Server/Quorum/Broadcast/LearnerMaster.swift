@@ -133,7 +133,8 @@ extension LearnerMaster {
         // ensemble permanently.
         info.protocolVersion >= LearnerInfo.protocolVersion
             && info.server.rawValue >= 0 && info.server != context.settings.myID
-            && info.configVersion <= context.committed.version
+            && (info.configVersion <= context.committed.version
+                || info.configVersion == context.versionsOfSameMembers[info.server])
             && promised.rawValue >= 0 && promised.epoch.rawValue < Int32.max
     }
 

@@ -40,6 +40,19 @@ extension PeerContext {
         reported = heard
     }
 
+    /// Remembers a server that has the same members as this one, which has `reconfigEnabled=false`.
+    ///
+    /// While a roll turns that key on or off, only some servers give the members a version. A leader
+    /// that refused them could be elected again and again.
+    mutating func compare(_ told: Membership?, in text: [UInt8], of server: ServerID) {
+        guard !settings.reconfigEnabled, committed.member(server) != nil else { return }
+        versionsOfSameMembers[server] = nil
+        guard let told, told.voters == committed.voters, told.groups == committed.groups,
+            told.weights == committed.weights, !text.contains(PeerContext.prefix.utf8)
+        else { return }
+        versionsOfSameMembers[server] = told.version
+    }
+
     /// Returns a member of the configuration in force, else of the proposed or the reported one.
     func member(_ server: ServerID) -> Member? {
         committed.member(server) ?? lastSeen.member(server) ?? reported?.member(server)
