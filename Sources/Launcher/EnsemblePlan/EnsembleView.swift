@@ -215,19 +215,20 @@ package struct ChangeGoal: Equatable, Sendable {
     /// Returns the goal with the client addresses of the committed members.
     ///
     /// A spec says at which port a server listens for clients. It does not say at which address of
-    /// the host, so a difference there is no reason for a change. The same is true for a client
-    /// port that the committed configuration does not mention, and for the port for TLS there: a
-    /// spec has that port for the server's own zoo.cfg.
+    /// the host, so a difference there is no reason for a change. The same is true for the port
+    /// for TLS: a spec has that port for the server's own zoo.cfg.
+    ///
+    /// Curator dials only the members that have a client address. So all have one, or none.
     package func adoptingClientHosts(of committed: Membership) -> ChangeGoal {
         var goal = self
+        let hasNone = committed.members.allSatisfy { $0.client == nil && $0.secureClient == nil }
         for place in goal.members.members.indices {
+            if hasNone { goal.members.members[place].client = nil }
             guard let member = committed.member(goal.members.members[place].id) else { continue }
             goal.members.members[place].secureClient = member.secureClient
             let wanted = goal.members.members[place]
             guard let client = member.client else {
-                var mentioned = member
-                mentioned.client = wanted.client
-                if mentioned == wanted { goal.members.members[place] = member }
+                if member.secureClient != nil { goal.members.members[place].client = nil }
                 continue
             }
             guard wanted.client?.host == "0.0.0.0", wanted.client?.port == client.port

@@ -88,7 +88,9 @@ extension Reconciler {
             next.members.append(member)
             failure = await session.handOver(to: successor, members: next, version: version)
         }
-        if failure == .badArguments { failure = await session.reconfigure(step, version: version) }
+        if failure == .badArguments {
+            failure = await session.reconfigure(view.request(for: step), version: version)
+        }
         guard let failure else { return true }
         // After other errors the members may have changed, or cannot change yet. The next pass tells.
         guard [.noAuth, .reconfigDisabled, .badArguments, .unimplemented].contains(failure) else {
@@ -121,5 +123,17 @@ extension Reconciler {
         default: break
         }
         return true
+    }
+}
+
+extension EnsembleView {
+    /// Returns a step in the form that leaders accept: only a whole list may have a member without a client port.
+    fileprivate func request(for step: ChangeStep) -> ChangeStep {
+        switch step {
+        case .add(let member) where member.client == nil,
+            .change(let member) where member.client == nil:
+            after(step).committed.map(ChangeStep.replaceAll) ?? step
+        default: step
+        }
     }
 }

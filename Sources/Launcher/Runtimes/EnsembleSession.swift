@@ -83,6 +83,20 @@ package final class EnsembleSession: AdminSession {
         }
     }
 
+    /// Returns why the leader would refuse any change of the members; the two requests change nothing.
+    func refusalOfChanges() async -> ErrorCode? {
+        if let code = await send(leaving: "", version: .max),
+            [.reconfigDisabled, .unimplemented].contains(code)
+        {
+            return code
+        }
+        do throws(ZooKeeperError) {
+            // The leader checks the ACL before the version, which never matches.
+            _ = try await connected().setData("/zookeeper/config", data: [], version: .max)
+            return nil
+        } catch { return error.code == .noAuth ? .noAuth : nil }
+    }
+
     package func handOver(to id: ServerID, members: Membership?, version: Int64) async -> ErrorCode?
     {
         await send(all: (members?.lines ?? []) + ["leader=\(id)"], version: version)

@@ -22,6 +22,8 @@ package final class ExternalRoll {
     /// Other addresses of the servers, by id, for a launcher that cannot reach those of the members.
     package var doors: [Int: ProbeAddress] = [:]
 
+    /// Whether the leader may hand over by a reconfig, which all servers must understand.
+    package var handsOver = true
     package let spec: EnsembleSpec
     private let restarter: any ServerRestarter
     let seconds: Double

@@ -37,6 +37,8 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     private var known: [ServerID: Member] = [:]
     /// Servers that have left; as far as the launcher knows, they may be stopped.
     private var released: Set<ServerID> = []
+    private var isApplying = false
+    private var hasCheckedRights = false
 
     init(
         _ desired: EnsembleSpec, _ credential: OperatorCredential?,
@@ -61,7 +63,10 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     func dropDesired() {}
     func strangers(in committed: Membership) -> [ServerID] { [] }
 
-    func begin() throws { try roll?.begin() }
+    func begin() throws {
+        isApplying = true
+        try roll?.begin()
+    }
     func end() { roll?.end() }
     func finish() throws { roll?.finish() }
 
@@ -152,10 +157,45 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     /// A roll is about every server.
     var mayLeaveBehind: Bool { roll == nil }
 
+    func obstacle(_ view: EnsembleView) async -> ChangePlan.Obstacle? {
+        if roll == nil, !hasCheckedRights, let committed = view.committed,
+            let obstacle = await obstacle(toChanging: committed)
+        {
+            return obstacle
+        }
+        return wrongID(view)
+    }
+
+    /// Asks the leader whether it would change the members, before anybody starts a server for that.
+    private func obstacle(toChanging committed: Membership) async -> ChangePlan.Obstacle? {
+        var wanted = ChangeGoal(members: goal).adoptingClientHosts(of: committed).members
+        wanted.version = committed.version
+        guard wanted != committed else { return nil }
+        hasCheckedRights = true
+        for member in wanted.members
+        where member.client == nil && committed.member(member.id) == nil {
+            tell(
+                "server \(member.id) needs clientPort=\(place(of: member).port) in its zoo.cfg, because the members have no client addresses"
+            )
+        }
+        let session = EnsembleSession(access)
+        let code = await session.refusalOfChanges()
+        await session.close()
+        guard let code else { return nil }
+        let reason = refused(code, .confirm).description
+        if code == .noAuth, access.credential == nil, !isApplying {
+            tell("Note for apply: \(reason)")
+            return nil
+        }
+        let advice: Message =
+            code == .noAuth
+            ? "the same again with that file"
+            : "\(run: .roll, specFile), after you have set reconfigEnabled=true in each zoo.cfg"
+        return ChangePlan.Obstacle(reason: reason, advice: advice)
+    }
+
     /// Lets each joining server show its id.
-    ///
-    /// Nothing else can be checked from here.
-    func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? {
+    private func wrongID(_ view: EnsembleView) -> ChangePlan.Obstacle? {
         for member in goal.members where roll == nil && view.server(member.id)?.mode != nil {
             let present = view.committed?.member(member.id)
             let isMoving = present?.quorum != member.quorum || present?.election != member.election
@@ -181,7 +221,8 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
     func adapted(_ goal: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
         var goal = goal
         // On the way back, the other voters are Apache ZooKeeper's before the leader restarts.
-        goal.handsOver = goal.handsOver && canHandOver && roll?.product != .apache
+        goal.handsOver =
+            goal.handsOver && canHandOver && roll?.product != .apache && roll?.handsOver != false
         if roll != nil, let committed = view.committed { goal.members = committed }
         return goal
     }

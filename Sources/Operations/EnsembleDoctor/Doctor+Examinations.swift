@@ -1,10 +1,13 @@
 // The examinations of `doctor` and `check`: each collects facts, and lets the doctor judge them.
 
+import AviaryClient
+import AviaryRecords
 internal import Backups
 import Configuration
 package import Ensembles
 internal import ServerDriver
 internal import ServerHosts
+import ServerProbes
 package import Specs
 internal import Storage
 internal import SystemCalls
@@ -38,6 +41,17 @@ extension Doctor {
     ) async throws -> [Finding] {
         var visit = SpecVisit(spec, file: source, home: home)
         var facts = try await visit.facts()
+        let serving = facts.servers.filter { ["leader", "follower", "observer"].contains($0.mode) }
+        // Inside that network, a name that does not resolve is a container that has stopped.
+        if isAddress, !serving.isEmpty, serving.allSatisfy({ $0.addresses == [] }) {
+            facts.outOfSight = facts.servers.filter { $0.addresses == nil }.map(\.id)
+            facts.servers.removeAll { $0.addresses == nil }
+        }
+        if !serving.isEmpty, !facts.isInPod {
+            let addresses = ConnectString(
+                servers: serving.map { ServerAddress(host: $0.host, port: $0.port) })
+            facts.advertised = await advertised(at: addresses)
+        }
         facts.findBackups(in: home)
         // A backup needs a spec, so an address says nothing about one.
         if isAddress, facts.backup == .missing { facts.backup = nil }
@@ -46,6 +60,15 @@ extension Doctor {
             facts.wanted.members[index].client = nil
         }
         return examine(facts)
+    }
+
+    /// Reads the members as a client does; `conf` is closed on most servers.
+    private static func advertised(at addresses: ConnectString) async -> Membership? {
+        guard let client = try? ClientSecurity.ofEnvironment.client(addresses) else { return nil }
+        let isConnected = (try? await client.waitUntilConnected(patience: .seconds(2))) != nil
+        let data = isConnected ? try? await client.getData("/zookeeper/config").data : nil
+        await client.close()
+        return data.flatMap { try? Membership(text: $0) }
     }
 
     /// Finds what would stop `binary` from starting the servers of a spec.

@@ -9,6 +9,7 @@ internal import Specs
 extension Doctor {
     func examineMembers() -> [Finding] {
         var findings = examineQuorum()
+        findings += facts.advertised.map(examineClientAddresses) ?? []
         guard let committed = facts.committed else { return findings }
         for member in facts.wanted.members {
             guard let actual = committed.member(member.id) else {
@@ -48,6 +49,19 @@ extension Doctor {
         return findings
     }
 
+    private func examineClientAddresses(_ committed: Membership) -> [Finding] {
+        let missing = committed.members.filter { $0.client == nil && $0.secureClient == nil }
+        guard !missing.isEmpty, missing.count < committed.members.count else { return [] }
+        return [
+            Finding(
+                "client-addresses-partial", .warning,
+                "the list of members has no client address for \(named(missing.map { Int($0.id.rawValue) })), so Curator dials only the others",
+                remedy:
+                    "\(run: .apply, "SPEC", "--credential", "FILE")   # adds them; \(run: .import, "HOST:PORT,…") makes a spec"
+            )
+        ]
+    }
+
     /// Whether the launcher does not know this server.
     ///
     /// If the user has named a spec, the spec says which servers stay.
@@ -76,6 +90,16 @@ extension Doctor {
 
     private func examineQuorum() -> [Finding] {
         guard !facts.isPlanned else { return [] }
+        guard facts.outOfSight.isEmpty else {
+            return [
+                Finding(
+                    "servers-unchecked", .warning,
+                    "the ensemble serves, but the names of its members do not resolve here, so the doctor has not checked \(named(facts.outOfSight))",
+                    remedy:
+                        "\(run: .doctor, "HOST:PORT,HOST:PORT,…")   # with the published ports of all servers"
+                )
+            ]
+        }
         var findings: [Finding] = []
         let members = facts.committed ?? facts.wanted
         let margin = margin

@@ -60,6 +60,7 @@ extension Doctor {
             case .files: "files-damaged"
             case .acls: "acl-unknown"
             case .pod: "pod-warning"
+            case .history: "client-ahead"
             case .health: "server-sick"
             case .applications: "application-warning"
             case .clients: "client-certificate-ending"
@@ -74,6 +75,7 @@ extension Doctor {
         switch kind {
         case .pod:
             return byHand("read the events: kubectl events --for statefulset/\(facts.ensemble)")
+        case .history: return byHand("restart that client. If data is missing, see EMERGENCY.md")
         case .health: return byHand("check that machine: its disk, its network and its load")
         case .clients: return byHand("give the application a new certificate, and restart it")
         case .applications:

@@ -34,6 +34,10 @@ package struct DoctorFacts: Equatable, Sendable {
     package var identityPath: String?
     /// Whether servers that cannot be asked decide if there is a quorum.
     package var isQuorumUnknown = false
+    /// The members that only their own network knows, while another one serves at a published port.
+    var outOfSight: [Int] = []
+    /// The members in `/zookeeper/config`, as clients read them.
+    var advertised: Membership?
     /// Whether no server was started yet.
     package var isPlanned = false
     /// Why `up` would fail now, apart from ports that other programs use.

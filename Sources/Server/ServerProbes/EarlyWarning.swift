@@ -1,7 +1,7 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
     case answers, watches, disks, counters, certificates, files, acls, tree, memory, pod
-    case applications, clients, health
+    case applications, clients, health, history
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -19,6 +19,7 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
         case .clients:
             "the certificate of a connected client expires within 30 days, or has expired"
         case .health: "the disk, the network or the process is slow or stalls"
+        case .history: "a client has seen later data than the ensemble has"
         case .pod: "the pod cannot do all its work"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"

@@ -208,6 +208,8 @@ def test_official_compose_example_works_with_this_image(engine, project, kazoo):
     servers = [ensemble.container(f"zoo{number}") for number in (1, 2, 3)]
     modes = [server.health() for server in servers]
     assert sorted(modes) == ["ready: follower", "ready: follower", "ready: leader"]
+    for typed, is_partial in ((connect, False), (connect.split(",")[0], True)):
+        assert ("servers-unchecked" in Launcher(ensemble.file.parent).do("doctor", typed, "--json")) == is_partial
 
     # All servers change their addresses at the same time while they run. Each server gets the old address of another server.
     network = f"{ensemble.name}_default"

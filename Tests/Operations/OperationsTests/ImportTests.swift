@@ -183,7 +183,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(goal.members.members == committed.members)
     let observer = try Membership(text: Array("server.1=h:1:2:observer;11".utf8))
     let other = ChangeGoal(members: observer).adoptingClientHosts(of: committed)
-    #expect(other.members == observer)
+    #expect(other.members.lines == ["server.1=h:1:2:observer"])
 }
 
 @Test func `a port for TLS in the committed members is not a change, and no plain port is added`()

@@ -103,6 +103,8 @@ struct ChangeOptions: ParsableArguments {
         defer { if source.isLocal { Upkeep(folder).noteNewRecord() } }
         let clients = source.clients
         source.noteLostAddresses()
+        let unapplied = ExternalSettings(source.wanted)
+        if let unapplied { Program.note(unapplied.text) }
         if !source.edits.isEmpty { Program.note("\(source.name): \(source.edits.text)") }
         var access =
             source.isLocal ? try await beginAccess(of: source, in: folder) : nil
@@ -128,9 +130,16 @@ struct ChangeOptions: ParsableArguments {
                 if report.stepCount == 0, access != nil || !source.edits.isEmpty {
                     return "Done: no server was restarted."
                 }
+                if report.stepCount == 0, unapplied != nil {
+                    return "The members of \(source.name) match: nothing to change"
+                }
                 return text(report, source, clientsBefore: clients)
             },
-            fields: { _ in access.map { [JSONValue.Field("applications", $0.json)] } ?? [] },
+            fields: { _ in
+                JSONValue.object([]).setting("applications", access?.json).setting(
+                    "notApplied", unapplied?.json
+                ).fields
+            },
             interrupted: {
                 "interrupted between two steps. To continue: '\(source.resume)'"
                     ++ source.abandonment

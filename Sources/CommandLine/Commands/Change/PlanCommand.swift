@@ -49,6 +49,7 @@ struct PlanCommand: AsyncParsableCommand {
             source.noteLostAddresses()
             var settings = ChangeSettings()
             settings.isOutageAccepted = options.acceptOutage
+            if !source.isLocal { settings.tell = ChangeProgressView().show }
             let applier = try source.applier(settings)
             let name = source.name
             guard let plan = try await applier.plan() else {
@@ -57,19 +58,7 @@ struct PlanCommand: AsyncParsableCommand {
                     .unreachable,
                     "\(name) has no leader, so its members cannot be read: " ++ source.remedy)
             }
-            if let out {
-                guard source.isLocal else {
-                    throw LauncherError(
-                        .misused,
-                        "--out is only for ensembles that aviary started. Use the spec "
-                            ++ "instead: '\(run: .apply, "SPEC")'")
-                }
-                let file = ChangePlanFile(
-                    ensemble: name, madeFor: plan.madeFor, wanted: source.wanted,
-                    applications: try options.ensemble.place.home.folder(name).state.spec?
-                        .applications)
-                try LauncherFile.write(file.text(plan), asked: Files.absolute(out))
-            }
+            if let out { try save(plan, of: source, to: out) }
             let folder = source.isLocal ? options.ensemble.place.home.folder(name) : nil
             let access = try await folder.map { try ManagedEnsemble($0) }?.changeAccess(
                 to: source.wanted.applications, isPlan: true, undoes: undoesACLs,
@@ -82,10 +71,17 @@ struct PlanCommand: AsyncParsableCommand {
             if let folder, let note = try await options.checkWayBack(of: source, in: folder) {
                 lines.append(Program.text(note))
             }
+            let unapplied = ExternalSettings(source.wanted)
+            if let unapplied {
+                if !hasChanges, plan.obstacle == nil {
+                    lines.append("The members of \(name) need no changes.")
+                }
+                lines.append(unapplied.text)
+            }
             if lines.isEmpty || !plan.entries.isEmpty || plan.obstacle != nil {
                 lines.append(plan.text(ensemble: name))
             }
-            var json = plan.json(ensemble: name)
+            var json = plan.json(ensemble: name).setting("notApplied", unapplied?.json)
             if hasChanges {
                 json = json.setting("changes", .bool(true)).setting("applications", access?.json)
             }
@@ -98,5 +94,19 @@ struct PlanCommand: AsyncParsableCommand {
             if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
             if hasChanges { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
         }
+    }
+
+    private func save(_ plan: ChangePlan, of source: DesiredStateSource, to path: String) throws {
+        guard source.isLocal else {
+            throw LauncherError(
+                .misused,
+                "--out is only for ensembles that aviary started. Use the spec "
+                    ++ "instead: '\(run: .apply, "SPEC")'")
+        }
+        let file = ChangePlanFile(
+            ensemble: source.name, madeFor: plan.madeFor, wanted: source.wanted,
+            applications: try options.ensemble.place.home.folder(source.name).state.spec?
+                .applications)
+        try LauncherFile.write(file.text(plan), asked: Files.absolute(path))
     }
 }

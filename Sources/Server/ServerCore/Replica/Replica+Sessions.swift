@@ -20,6 +20,7 @@ extension Replica {
         // A client that has seen newer data than this server must not go back in time: it tries
         // another server.
         guard request.lastZxidSeen <= lastZxid || Mutant.lastSeenIgnored.isOn else {
+            noteClient(ahead: request.lastZxidSeen)
             log(.info, "later zxid", of: connection.address) {
                 "Refusing a client that has seen zxid \(request.lastZxidSeen); ours is "
                     + "\(lastZxid). The client is at /\($0)"

@@ -47,6 +47,8 @@ struct EarlyWarnings {
     var pod: [StandingWarning]?
     /// The earliest end of a certificate that the server needs, in seconds since 1970.
     var certificateEnd: Int64?
+    /// The last client that has seen more than the leader has, and when it was refused.
+    var clientAhead: (zxid: Zxid, time: Int64)?
     var backup: BackupNote?
     var supervisor: SupervisorNote?
     /// The high sequence counters that the log has named, and whether they were used up then.

@@ -57,7 +57,24 @@ extension Replica {
             ("health", symptoms.map { StandingWarning($0) }),
             ("memory", memoryWarnings),
             ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
-        ] + (warnings.pod.map { [(kind: "pod", all: $0)] } ?? [])
+        ] + (warnings.pod.map { [(kind: "pod", all: $0)] } ?? []) + historyWarnings
+    }
+
+    /// Notes a refused client; a follower may only be behind.
+    func noteClient(ahead zxid: Zxid) {
+        switch role {
+        case .standalone, .leading: warnings.clientAhead = (zxid, now.monotonicMilliseconds)
+        case .looking, .following, .observing, .failed: break
+        }
+    }
+
+    private var historyWarnings: [(kind: String, all: [StandingWarning])] {
+        guard let (zxid, time) = warnings.clientAhead, zxid > lastZxid,
+            now.monotonicMilliseconds - time < 60_000
+        else { return [] }
+        let text =
+            "it refuses a client that has seen later data, as after wiped or replaced data. The log has its address"
+        return [("history", [StandingWarning(text)])]
     }
 
     /// The sentences of the warnings, such as `zk_answers_finding_1  warning: /a has …`.
