@@ -39,3 +39,9 @@ func `each mutant of the record is noticed`(mutant: RecordMutant) {
         _ = #expect(throws: RecordSimulation.Failure.self) { try simulate(1...500) }
     }
 }
+
+@Test func `all recovery keys in a note are found`() {
+    let keys = [RecoveryKey(), RecoveryKey()]
+    #expect(
+        RecoveryKey.all(in: "old: \(keys[0].text)aviary-key-1:cut\nnew: \(keys[1].text)") == keys)
+}

@@ -74,10 +74,11 @@ struct AttachCommand: ParsableCommand {
         guard let bytes = try NamedFile.read(file, sizeMax: 1 << 16) else {
             throw LauncherError(.wrong, "there is no file with the name after --key")
         }
-        guard let key = RecoveryKey(FileText.decode(bytes)) else {
+        let keys = RecoveryKey.all(in: FileText.decode(bytes))
+        guard !keys.isEmpty else {
             throw LauncherError(.wrong, "\(file) has no whole key. A key begins with aviary-key-1:")
         }
-        let attachment = Attachment(in: ensemble.place.home, key: key)
+        let attachment = Attachment(in: ensemble.place.home, keys: keys)
         if isBackup { return try attachment.attach(backup: Files.absolute(source)) }
         guard let spec else {
             var ssh = SSHSettings()

@@ -9,9 +9,12 @@ import SystemCalls
 /// Gives this machine the folder of an ensemble that another machine has started.
 package struct Attachment {
     private let home: EnsembleHome
-    private let key: RecoveryKey
+    private let keys: [RecoveryKey]
 
-    package init(in home: EnsembleHome, key: RecoveryKey) { (self.home, self.key) = (home, key) }
+    package init(in home: EnsembleHome, keys: [RecoveryKey]) {
+        self.home = home
+        self.keys = keys
+    }
 
     /// Attaches from the folder of a backup, or from a copy of its record.
     package func attach(backup path: String) throws -> EnsembleFolder {
@@ -61,6 +64,7 @@ package struct Attachment {
     private func install(
         _ records: [String], from place: String, login: [String]?
     ) throws -> EnsembleFolder {
+        let key = keys.first { key in records.contains { SealedRecord.open($0, with: key) != nil } }
         let newest = records.compactMap { SealedRecord.open($0, with: key) }.max()
         guard let newest, let record = SealedRecord(newest.text),
             let content = record.open(with: key),
@@ -68,7 +72,8 @@ package struct Attachment {
         else {
             throw LauncherError(
                 .wrong,
-                "this key does not open the record at \(place). Is it that of another ensemble?")
+                "this key does not open the record at \(place). It has a typing error, or belongs to another ensemble"
+            )
         }
         let folder = home.folder(record.ensemble)
         try Adoption(folder).replaceState(by: content.files) { reading in

@@ -21,6 +21,13 @@ package struct RecoveryKey: Equatable, Sendable {
         bytes = Array(found)
     }
 
+    /// Finds all whole keys in a note.
+    package static func all(in text: String) -> [RecoveryKey] {
+        text.split(separator: prefix, omittingEmptySubsequences: false).dropFirst().compactMap {
+            RecoveryKey(prefix + $0)
+        }
+    }
+
     var text: String { Self.prefix + Data(bytes).base64EncodedString() + "\n" }
 
     /// Encrypts a text; it opens only with the same `label`.
