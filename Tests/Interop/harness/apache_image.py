@@ -41,11 +41,12 @@ def assemble(folder):
     return root
 
 
-def build(engine, folder, name):
+def build(engine, folder, name, has_volume=True):
     """Makes the image. Like the official one, it reads /conf/zoo.cfg and ZOO_MY_ID, and has its data in the volume /data."""
     root = assemble(folder)
     tar = subprocess.Popen(["tar", "-C", str(root), "-c", "."], stdout=subprocess.PIPE)
-    changes = [word for change in ("USER 1000:1000", 'VOLUME ["/data"]', 'ENTRYPOINT ["/start.sh"]', "EXPOSE 2181") for word in ("-c", change)]
+    changes = [word for change in ("USER 1000:1000", 'VOLUME ["/data"]', 'ENTRYPOINT ["/start.sh"]', "EXPOSE 2181")
+               if has_volume or not change.startswith("VOLUME") for word in ("-c", change)]
     subprocess.run([engine.client, "import", *changes, "-", name], stdin=tar.stdout, check=True, capture_output=True)
     assert tar.wait() == 0
     shutil.rmtree(root)

@@ -72,7 +72,7 @@ def loaded(engine, release):
     """The name of the released image after 'docker load'. An image that had the name before gets it back."""
     [archive] = release.glob("*.oci.tar")
     name = f"aviary:{archive.name.split('-')[1]}"
-    before = {each: engine("images", "-q", each) for each in (name, "aviary:latest")}
+    before = {each: engine("images", "-q", each) for each in (name, "aviary:latest", f"{name}-confluent", "aviary:confluent")}
     shown = engine("load", "-i", str(archive))
     assert all(f"Loaded image: {each}" in shown for each in before)
     yield name

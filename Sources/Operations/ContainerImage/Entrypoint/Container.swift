@@ -138,6 +138,10 @@ package enum Container {
         }
     }
 
+    package static var isOwnImage: Bool {
+        Files.resolved("/docker-entrypoint.sh") == "/usr/local/bin/aviary"
+    }
+
     private static var isContainer: Bool { ContainerKind.current != nil }
 
     /// Refuses a start outside a container: it would create directories at the root of the user's

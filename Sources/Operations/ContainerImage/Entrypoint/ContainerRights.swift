@@ -110,13 +110,19 @@ enum ContainerRights {
         }
         let found = LauncherError.nearest(to: path), mounted = LauncherError.nearest(to: folder)
         var owner = ""
+        var asOwner = ""
         if let status = FileStatus(found) {
             let mode = String(status.mode, radix: 8)
             owner = "; \(found) belongs to \(status.owner):\(status.group), mode \(mode)"
+            if status.owner != 0, status.owner != OwnProcess.effectiveUser {
+                asOwner =
+                    "Start the container as that owner ('user: \(status.owner)' in compose). Or do one of these. "
+            }
         }
         let user = "\(OwnProcess.effectiveUser):\(OwnProcess.effectiveGroup)"
         return LauncherError(
             "\(path) cannot be used by \(user), the user of this container (\(reason)\(owner)). "
+                + asOwner
                 + "Run on the host: 'chown -R \(user) DIR', where DIR is the folder mounted at "
                 + "\(mounted). Or start the container as root (--user 0, or 'user: root' in "
                 + "compose): it then gives the folder to 1000:1000 itself, and continues as "

@@ -177,6 +177,7 @@ struct ContainerServerPlanner {
         plan.log = environment.log
         plan.directories = [configuration.dataDirectory]
         plan.storage = [configuration.dataDirectory, configuration.logDirectory]
+        try checkVolumes(&plan)
         let id = try identify(configuration, &plan)
         listen(placed(configuration, id), &plan)
         plan.notes = notes + environment.notes + environment.javaNotes
@@ -225,6 +226,7 @@ struct ContainerServerPlanner {
         if settings["db.autocreate"] != "false" { plan.rootUsers = logins.rootUsers }
         plan.storage = [data, configuration.logDirectory]
         plan.directories = plan.storage
+        try checkVolumes(&plan)
         if let cut = path.lastIndex(of: "/"), cut > path.startIndex {
             plan.directories.append(String(path[..<cut]))
         }

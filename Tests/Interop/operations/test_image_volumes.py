@@ -1,0 +1,105 @@
+"""A changed `image:` line, with each kind of volume, there and back.
+
+The other images are stand-ins: Apache's jars, with the folders, the user and the VOLUME lines of the real ones.
+"""
+import json
+import subprocess
+
+import pytest
+
+from harness import apache_image, clients, places
+from harness import engine as engines
+from harness.waiting import eventually
+
+pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(300)]
+
+COMPOSE = places.TOOLS / "docker-compose/bin/docker-compose"
+# The folders of the data and of the log, the user, and whether they are volumes.
+IMAGES = {
+    "official": ("/data", "/datalog", "1000", True),
+    "bitnami": ("/bitnami/zookeeper/data", "/bitnami/zookeeper/data", "1001", False),
+    "confluent": ("/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "1000", True),
+}
+DATA, LOG = IMAGES["confluent"][:2]
+# The image, its volumes, and the user that the refusal leads to. ./NAME is a folder of root, for which the old service ran as root.
+CELLS = [
+    ("official", "", None), ("official", "/data /datalog", None), ("official", "a:/data", None), ("official", "b:/datalog", None),
+    ("official", "a:/data b:/datalog", None), ("official", "./a:/data ./b:/datalog", "root"),
+    ("bitnami", "/bitnami", "1001"), ("bitnami", "a:/bitnami", "1001"), ("bitnami", "a:/bitnami/zookeeper/data", "1001"),
+    ("bitnami", "./a:/bitnami/zookeeper", "root"),
+    ("confluent", "", None), ("confluent", f"{DATA} {LOG}", None), ("confluent", f"a:{DATA}", None), ("confluent", "a:/var/lib/zookeeper", None),
+    ("confluent", f"a:{DATA} b:{LOG}", None), ("confluent", f"./a:{DATA} ./b:{LOG}", "root"),
+]
+
+
+@pytest.fixture(scope="module")
+def engine(module_engine, tmp_path_factory):
+    if not COMPOSE.exists():
+        pytest.skip("there is no compose of version 2 or later")
+    module_engine.compose_words = [str(COMPOSE)]
+    base = apache_image.build(module_engine, tmp_path_factory.mktemp("apache"), f"{engines.MARK}-apache", has_volume=False)
+    files = {"ours-confluent": (places.ROOT / "docker/Dockerfile.confluent").read_text().replace("=aviary", f"={module_engine.image}")}
+    for name, (data, log, user, are_volumes) in IMAGES.items():
+        files[name] = (
+            f"FROM {base}\nUSER 0\nRUN mkdir -p {data} {log} && chown {user} {data} {log} && sed -i /myid/d /start.sh && "
+            f"printf 'dataDir={data}\\ndataLogDir={log}\\nclientPort=2181\\nadmin.enableServer=false\\n' >/conf/zoo.cfg\nUSER {user}\n"
+            + (f"VOLUME {data} {log}\n" if are_volumes else ""))
+    for name, text in files.items():
+        subprocess.run([module_engine.client, "build", "-q", "-t", f"{engines.MARK}-{name}", "-"], input=text, text=True, check=True)
+    yield module_engine
+    module_engine("rmi", "-f", *(f"{engines.MARK}-{name}" for name in files), base, check=False)
+
+
+@pytest.fixture
+def up(engine, tmp_path):
+    project = engine.compose("", tmp_path)
+
+    def start(image, volumes, **keys):
+        service = {"image": image, "volumes": volumes.split(), "network_mode": "bridge", **keys}
+        project.text = json.dumps({"services": {"zoo": service}, "volumes": {"a": {}, "b": {}}})
+        project("up", "-d")
+        return engines.Container(engine, project("ps", "-aq", "zoo"))
+    yield start
+    engine.tidy()
+
+
+def add(container, name):
+    """Creates a znode, and returns the names of all."""
+    client = eventually(lambda: clients.kazoo(f"{container.addresses[0]}:2181"), 60, "a session")
+    try:
+        client.create(f"/{name}")
+        return set(client.get_children("/")) - {"zookeeper"}
+    finally:
+        clients.let_go(client)
+
+
+@pytest.mark.parametrize("image, volumes, cure", CELLS)
+def test_the_data_stays_or_the_server_stops_with_the_cure(engine, up, image, volumes, cure):
+    old, ours = f"{engines.MARK}-{image}", f"{engines.MARK}-ours-confluent" if image == "confluent" else engine.image
+    keys = {"environment": {"ZOOKEEPER_CLIENT_PORT": "2181"}} if image == "confluent" else {}
+    cured = keys | ({"user": cure} if cure else {})
+    add(up(old, volumes, **cured), "before")
+    server = up(ours, volumes, **keys)
+    if cure:
+        assert server.ended() == 1 and f"user: {cure}" in server.log
+        server = up(ours, volumes, **cured)
+    assert add(server, "between") == {"before", "between"}
+    assert add(up(old, volumes, **cured), "after") == {"before", "between", "after"}
+
+
+def test_the_usual_image_refuses_the_half_of_confluents_data(engine, up):
+    keys = {"environment": {"ZOOKEEPER_CLIENT_PORT": "2181"}}
+    old = up(f"{engines.MARK}-confluent", f"a:{DATA}", **keys)
+    add(old, "before")
+    [log] = [each["Name"] for each in old.inspect()["Mounts"] if each["Destination"] == LOG]
+    server = up(engine.image, f"a:{DATA}", **keys)
+    assert server.ended() == 65 and "dangling=true" in server.log and log in engine("volume", "ls", "-f", "dangling=true")
+    cured = engine.run("--volumes-from", server.id, "-v", f"{log}:{LOG}", engine.image)
+    assert add(cured, "between") == {"before", "between"}
+    engine("rm", "-f", cured.id)
+    engine("volume", "rm", log)
+
+
+@pytest.mark.parametrize("volumes, warns", [("a:/data", True), ("a:/opt/zookeeper-3.4.13/data", True), ("", False), ("a:/data b:/datalog", False)])
+def test_a_first_start_warns_if_only_a_part_outlives_the_container(engine, up, volumes, warns):
+    assert ("outlives this container" in up(engine.image, volumes).wait_ready().log) == warns
