@@ -25,6 +25,19 @@ extension EnsembleImport {
         return result
     }
 
+    /// Makes a spec from what the hosts have read: for each server its zoo.cfg, and its members.
+    package static func texts(
+        _ all: [(id: Int, path: String, settings: String, members: String)], name: String
+    ) throws -> EnsembleImport {
+        let files = try all.map {
+            ConfigurationFile(
+                path: $0.path, id: $0.id,
+                configuration: ServerConfiguration.parse($0.settings, file: $0.path).configuration,
+                membership: try Membership(text: Array($0.members.utf8)))
+        }
+        return try ConfigurationImport.run(name: name, files: files)
+    }
+
     private static func file(at path: String) throws -> String {
         if path == "-" { return path }
         let fileSystem = POSIXFileSystem()
@@ -85,8 +98,7 @@ private struct ConfigurationReader {
         // The options of this process are not those of the server.
         let cleared = ServerEnvironment.optionNames.map { $0 + "=" }
         var environment = ServerEnvironment(entries: cleared + ProcessEnvironment.entries)
-        for name in ServerEnvironment.scripts {
-            let file = Files.absolute("\(folder)/\(name)")
+        for file in ServerEnvironment.scripts(in: Files.absolute(folder)) {
             guard let script = try? text(of: file) else { continue }
             for problem in environment.source(script, file: file) where problem.severity == .error {
                 let note =

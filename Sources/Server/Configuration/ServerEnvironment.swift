@@ -33,6 +33,9 @@ package struct ServerEnvironment: Equatable, Sendable {
         keptName,
     ]
 
+    /// The folder in which Apache's scripts keep the output of a server.
+    package var logFolder: String? { variables["ZOO_LOG_DIR"].flatMap { $0.isEmpty ? nil : $0 } }
+
     /// The file in which Apache's scripts keep the process id; nil for the one in the data directory.
     package var pidFile: String? { variables["ZOOPIDFILE"].flatMap { $0.isEmpty ? nil : $0 } }
 
@@ -41,6 +44,8 @@ package struct ServerEnvironment: Equatable, Sendable {
     private var variables: [String: String] = [:]
     /// The variables that the unread lines of a script may have set.
     private var unknown: Set<String> = []
+    /// The `JAVA_OPTS` of Debian's files; all other options win over them.
+    private var debianOptions: [String] = []
 
     /// Creates an environment with only these flags.
     package init(javaFlags: String = "") {
@@ -63,7 +68,8 @@ package struct ServerEnvironment: Equatable, Sendable {
 
     private mutating func read() {
         func isSet(_ name: String) -> Bool { variables[name]?.isEmpty == false }
-        javaFlags = JavaOptions.effective(ServerEnvironment.optionNames.flatMap { options(in: $0) })
+        javaFlags = JavaOptions.effective(
+            debianOptions + ServerEnvironment.optionNames.flatMap { options(in: $0) })
         forbidsNewDirectories = isSet("ZOO_DATADIR_AUTOCREATE_DISABLE")
         withoutEffect = ServerEnvironment.namesWithoutEffect.filter(isSet)
     }
@@ -71,10 +77,18 @@ package struct ServerEnvironment: Equatable, Sendable {
     private func options(in name: String) -> [String] {
         let text = variables[name] ?? ""
         // Apache's scripts cut their variables at all white space, also between quotes.
-        guard name == "SERVER_JVMFLAGS" || name == "JVMFLAGS" else {
+        guard ["SERVER_JVMFLAGS", "JVMFLAGS", "JAVA_OPTS"].contains(name) else {
             return JavaWords.inVariable(text)
         }
         return text.split(whereSeparator: \.isWhitespace).map(String.init)
+    }
+
+    /// The options of Debian's files that have another value elsewhere.
+    private var overriddenOfDebian: [String] {
+        let inForce = JavaOptions.properties(javaFlags)
+        return JavaOptions.properties(debianOptions).filter { inForce[$0.key] != $0.value }.map {
+            "-D\($0.key)"
+        }.sorted()
     }
 
     /// The options in other variables that lose against those of a takeover.
@@ -85,9 +99,14 @@ package struct ServerEnvironment: Equatable, Sendable {
         return others.filter { kept[$0.key] ?? $0.value != $0.value }.map { "-D\($0.key)" }.sorted()
     }
 
-    /// The files next to zoo.cfg that the scripts of Apache ZooKeeper run before a server starts,
-    /// in order.
-    package static let scripts = ["zookeeper-env.sh", "java.env"]
+    /// The files from which Debian's service takes `JAVA_OPTS`, by the ends of their paths.
+    private static let debianScripts = ["/environment", "/etc/default/zookeeper"]
+
+    /// Returns the files that the scripts of Apache ZooKeeper and Debian run for a zoo.cfg in this folder, in order.
+    package static func scripts(in folder: some StringProtocol) -> [String] {
+        ["\(folder)/environment"] + (folder == "/etc/zookeeper/conf" ? [debianScripts[1]] : [])
+            + ["\(folder)/zookeeper-env.sh", "\(folder)/java.env"]
+    }
 
     /// Whether a takeover has kept the options that a shell has made of these scripts.
     package var hasKeptOptions: Bool { !options(in: ServerEnvironment.keptName).isEmpty }
@@ -109,10 +128,12 @@ package struct ServerEnvironment: Equatable, Sendable {
         }
         // The log names the variables that the user has set.
         if variables["ZOOCFGDIR"] == known["ZOOCFGDIR"] { variables["ZOOCFGDIR"] = folder }
+        let isDebian = ServerEnvironment.debianScripts.contains(where: file.hasSuffix)
+        if isDebian { debianOptions = options(in: "JAVA_OPTS") }
         read()
         guard let (line, rest) = script.unread else { return [] }
         let cause = "this is not a simple assignment, and no shell runs here: from this line on, "
-        let unread = UnreadScript(rest, values: script.values, unknown: unknown)
+        let unread = UnreadScript(rest, values: script.values, unknown: unknown, isDebian: isDebian)
         unknown.formUnion(unread.assigned)
         guard let loss = loss(in: unread) else {
             let advice = "Write options as in SERVER_JVMFLAGS=\"-Djute.maxbuffer=8388608\""
@@ -179,6 +200,9 @@ package struct ServerEnvironment: Equatable, Sendable {
         return note(
             options.ofJava + withoutEffect,
             "accepted without effect, because there is no JVM and no start script: ")
+            + note(
+                overriddenOfDebian,
+                "without effect in JAVA_OPTS, because java.env or a variable has other values: ")
             + note(options.misplaced, "these work only in the file: ")
             + note(
                 overridden,

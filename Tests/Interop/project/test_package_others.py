@@ -90,6 +90,7 @@ def test_units_that_need_the_service_run_after_each_change_of_packages(stub: pat
             machine(r"""
                 dpkg --force-depends -i /artefacts/zookeeper*.deb
                 echo "JAVA_OPTS=-Da=1; export JAVA_TOOL_OPTIONS=\"-Db='1 2'\"" >>/etc/default/zookeeper
+                chmod 600 /etc/default/zookeeper
                 for each in kafka:zookeeper behind:kafka stopped:zookeeper; do
                     printf '[Unit]\nRequires=%s\nAfter=%s\n[Service]\nExecStart=/bin/sleep infinity\n' ${each#*:}.service ${each#*:}.service \
                         >/etc/systemd/system/${each%:*}.service
@@ -98,7 +99,14 @@ def test_units_that_need_the_service_run_after_each_change_of_packages(stub: pat
                 systemctl start behind""")
             said = machine(f"{first}\ndpkg -i /artefacts/aviary_*.deb")
             assert machine(units).split() == ["active", "active", "active", "inactive"] and "kafka.service was stopped" in said, said
-            assert machine("cat /etc/zookeeper/conf/java.env").splitlines() == ['SERVER_JVMFLAGS="-Da=1"', """JAVA_TOOL_OPTIONS="-Db='1 2'\""""]
+            machine("[ ! -e /etc/zookeeper/conf/java.env ]; setpriv --reuid zookeeper --regid zookeeper --init-groups cat /etc/default/zookeeper")
+            # The copy that an earlier release has made must go, and a file of the user must stay.
+            machine(r"""
+                echo JAVA_OPTS=-Da=1 >/etc/default/zookeeper
+                echo 'SERVER_JVMFLAGS="-Da=1"' >/etc/zookeeper/conf/java.env
+                dpkg -i /artefacts/aviary_*.deb; [ ! -e /etc/zookeeper/conf/java.env ]
+                echo 'SERVER_JVMFLAGS="-Da=2"' >/etc/zookeeper/conf/java.env
+                dpkg -i /artefacts/aviary_*.deb; [ -e /etc/zookeeper/conf/java.env ]""")
             machine("dpkg -r aviary; dpkg --force-depends -i /artefacts/zookeeperd_*.deb")
             assert machine(units).split() == ["active", "active", "active", "inactive"]
     except booted.NoSystemd as error:

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 from kazoo.exceptions import KazooException
 
-from harness import digest_md5
+from harness import digest_md5, places
 from harness.realm import PROVIDER
 
 pytestmark = pytest.mark.ours
@@ -107,3 +107,16 @@ def test_an_import_expands_variables_and_names_unread_lines(scripted, aviary):
     server = scripted({"java.env": LOGIN + "true\n" + REQUIRE})
     _, out, err = aviary("import", server.cfg)
     assert f"{server.folder}/jaas.conf" in out and "needs a shell from line 2" in out + err, out + err
+
+
+def test_the_options_of_debian_count_at_each_start(scripted):
+    options = 'JAVA_OPTS="-Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf -Dzookeeper.sessionRequireClientSASLAuth=true"\n'
+    server = scripted({"environment": options}).start().wait_serving()
+    session = server.session()
+    assert digest_md5.login(session, "shop", "secret")[1][0] == 0
+    session.close()
+    assert subprocess.run([places.aviary_binary(), "cli", "-server", server.address, "create", "/open"], check=False).returncode
+    server.stop()
+    (server.folder / "environment").write_text("JAVA_OPTS=$(cat /etc/options)\n")
+    ran = subprocess.run([places.aviary_binary(), "server", server.cfg], check=False, capture_output=True, text=True, timeout=60)
+    assert ran.returncode == 65 and "may set logins" in ran.stderr

@@ -26,8 +26,7 @@ extension ProcessImage {
         result.facts = ServerProgram.facts.merging(["user.dir": directory]) { $1 }
         let file = path(configuration)
         let folder = file[..<(file.lastIndex(of: "/") ?? file.startIndex)]
-        for name in ServerEnvironment.scripts {
-            let place = "\(folder)/\(name)"
+        for place in ServerEnvironment.scripts(in: folder) {
             if let script = text(of: place) { _ = result.source(script, file: place) }
         }
         return result

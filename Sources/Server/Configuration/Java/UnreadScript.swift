@@ -20,14 +20,18 @@ struct UnreadScript {
     /// The variables that the text may set, except those for options.
     let assigned: Set<String>
 
+    /// The variables with options.
+    private let read: [String]
     /// The variables whose values can become options.
     private var sources = ServerEnvironment.optionNames
 
     /// Examines the text; `values` are the variables before it, besides the `unknown` ones.
-    init(_ text: String, values: [String: String], unknown: Set<String>) {
+    init(_ text: String, values: [String: String], unknown: Set<String>, isDebian: Bool) {
+        if isDebian { sources.append("JAVA_OPTS") }
+        read = sources
         let statements = UnreadScript.statements(of: text)
         let assignments = statements.joined().compactMap(UnreadScript.assignment)
-        assigned = Set(assignments.map(\.name)).subtracting(ServerEnvironment.optionNames)
+        assigned = Set(assignments.map(\.name)).subtracting(read)
         var index = 0
         while index < sources.count {
             let name = sources[index]
@@ -62,7 +66,7 @@ struct UnreadScript {
         findProperties(value)
         let used = Set(value.split { !UnreadScript.isOfName($0) }.map(String.init))
         // The options that have been read are in force.
-        for name in used.subtracting(ServerEnvironment.optionNames) {
+        for name in used.subtracting(read) {
             findProperties(values[name] ?? "")
         }
         for option in value.split(whereSeparator: \.isWhitespace) {

@@ -1,5 +1,6 @@
 import Configuration
 import Storage
+import SystemCalls
 
 // Reads files and folders in the way of Java, and in the encodings of common editors.
 
@@ -28,8 +29,9 @@ extension ServerFiles {
     ) -> [ConfigurationProblem] {
         let folder = path.prefix(upTo: path.lastIndex(of: "/") ?? path.startIndex)
         var problems: [ConfigurationProblem] = []
-        for name in ServerEnvironment.scripts {
-            let file = "\(folder)/\(name)"
+        for file in ServerEnvironment.scripts(in: folder) {
+            // That name is common enough for a folder.
+            if file.hasSuffix("/environment"), FileStatus(file)?.kind == .directory { continue }
             do throws(ConfigurationProblem) {
                 guard let text = try content(of: file, in: fileSystem) else { continue }
                 problems += environment.source(text, file: file)
