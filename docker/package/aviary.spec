@@ -22,6 +22,7 @@ gzip -9n %{buildroot}/usr/share/man/man1/aviary.1
 %files
 %defattr(-,root,root,755)
 /usr/bin/aviary
+/usr/share/aviary
 /usr/share/man/man1/aviary.1.gz
 /usr/share/bash-completion/completions/aviary
 /usr/share/zsh/site-functions/_aviary

@@ -173,6 +173,8 @@ def lay_out(binary: pathlib.Path, root: pathlib.Path, parts: str) -> None:
     texts = {"share/doc/aviary/sbom.spdx.json": parts, "share/doc/aviary/Package.resolved": (ROOT / "Package.resolved").read_text()}
     texts |= {"share/man/man1/aviary.1": output(program, "man")}
     texts |= {path: output(program, "completion", shell) for shell, path in COMPLETIONS.items()}
+    texts |= {f"share/aviary/bin/{name}": (ROOT / "docker/package/apache-script.sh").read_text() for name in ("zkServer.sh", "zkCli.sh")}
+    texts |= {"share/aviary/conf/zoo_sample.cfg": (ROOT / "conf/zoo_sample.cfg").read_text()}
     for path, text in texts.items():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(text)
@@ -202,7 +204,7 @@ def pack_debian(folder: pathlib.Path, version: str, epoch: int) -> pathlib.Path:
     manual.unlink()
     shutil.copy(ROOT / "LICENSE", root / "usr/share/doc/aviary/copyright")
     for name, path in {"zookeeper.service": "usr/lib/systemd/system", "zoo.cfg": "usr/share/aviary"}.items():
-        (root / path).mkdir(parents=True)
+        (root / path).mkdir(parents=True, exist_ok=True)
         shutil.copy(sources / name, root / path)
     (root / "etc/zookeeper").mkdir(parents=True)
     (root / "var/lib/zookeeper").mkdir(parents=True)

@@ -2,7 +2,8 @@
 package struct Remedy: Hashable, Sendable {
     /// The subcommands that messages propose.
     package enum Subcommand: String, CaseIterable, Sendable {
-        case add, apply, attach, backup, check, cli, console, doctor, down, elect, generate, health
+        case add, adopt, apply, attach, backup, check, cli, console, doctor, down, elect, generate,
+            health
         case history
         case `import`, kill, leader, lock, log, logs, ls, pause, plan, recover, remove, render
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start

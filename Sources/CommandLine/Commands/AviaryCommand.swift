@@ -45,7 +45,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                 subcommands: [
                     PlanCommand.self, ApplyCommand.self, AddCommand.self, RemoveCommand.self,
                     ReplaceCommand.self, ScaleCommand.self, RollCommand.self,
-                    LeaderCommand.self, TakeoverCommand.self, TLSCommand.self,
+                    LeaderCommand.self, TakeoverCommand.self, AdoptCommand.self, TLSCommand.self,
                 ]),
             CommandGroup(
                 name: "Back up and recover",
@@ -109,6 +109,13 @@ package struct AviaryCommand: AsyncParsableCommand {
         }
         if name == "curl" {
             exit(withError: ExitCode(Curl.run(Array(Program.arguments.dropFirst()))))
+        }
+        if let script = HostScript(Program.arguments) {
+            do { try Program.run { try script.run() } } catch { exit(withError: error) }
+            return
+        }
+        if Program.arguments.dropFirst().first == "zkCli.sh", !Container.scripts.contains(name) {
+            return await run(["entrypoint"] + Program.arguments.dropFirst())
         }
         if Container.scripts.contains(name) {
             await run(["entrypoint", name] + Program.arguments.dropFirst())

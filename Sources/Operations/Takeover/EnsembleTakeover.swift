@@ -74,7 +74,8 @@ package final class EnsembleTakeover {
                 product == .aviary
                 ? "There is nothing to replace"
                 : """
-                To go back to Apache ZooKeeper, type '\(run: .down, spec.name)', and start its \
+                If it has adopted them, first type '\(run: .adopt, "--back", "--ensemble", spec.name)'. \
+                    Otherwise, to go back to Apache ZooKeeper, type '\(run: .down, spec.name)', and start its \
                 servers with their old zoo.cfg files
                 """
             throw LauncherError(

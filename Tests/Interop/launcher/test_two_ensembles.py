@@ -50,6 +50,7 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
     "leader move": (["1", "--timeout", "0.2"], {1, 69}),
     "doctor": (["--fix"], {1}),
     # Its servers are those that the user names. --ensemble is only the name that it shows.
+    "adopt": (["--back"], {1}),
     "takeover": (["--timeout", "0.2", "--switch", "true", "no-such-zoo.cfg"], {65}),
     "spec": ([], {0}),
     "supervise": (["--clear"], {0}),

@@ -29,7 +29,9 @@ struct EntrypointCommand: AsyncParsableCommand {
     /// keeps its rights: the system would still list this process as one of root, and protect it as
     /// such.
     static let preparedAsRoot: Result<ContainerPlan, any Error>? = {
-        guard OwnMachine.isLinux, let ownWords, Container.dropsRights, Pod.current == nil else {
+        guard OwnMachine.isLinux, let ownWords, Container.dropsRights, Pod.current == nil,
+            HostScript(Program.arguments) == nil
+        else {
             return nil
         }
         return Result { try prepare(ownWords) }
@@ -54,7 +56,7 @@ struct EntrypointCommand: AsyncParsableCommand {
 
     func run() async throws {
         if words == ["--help"] || words == ["-h"] { throw CleanExit.helpRequest(self) }
-        guard OwnMachine.isLinux else {
+        guard OwnMachine.isLinux || words.first == "zkCli.sh" else {
             throw ValidationError("the entrypoint is only for containers, which run Linux")
         }
         var shellWords: [String]?
@@ -106,7 +108,7 @@ struct EntrypointCommand: AsyncParsableCommand {
             }
         case .showVersion:
             Program.show("Apache ZooKeeper, version \(AviaryVersion.serverLine)")
-        case .showStatus(let path): try showStatus(path, plan)
+        case .showStatus(let path): try Self.showStatus(path, plan)
         case .shell: break  // `run` awaits it.
         case .subcommand(let words): try execute([Program.path] + words)
         case .execute(let words): try execute(words)
@@ -139,13 +141,13 @@ struct EntrypointCommand: AsyncParsableCommand {
 
     // MARK: The words of zkServer.sh, which scripts search for
 
-    private func announce(_ path: String) {
+    static func announce(_ path: String) {
         Program.note("ZooKeeper JMX disabled by user request")
         Program.note("Using config: \(path)")
     }
 
     private func start(_ path: String, _ plan: ContainerPlan) throws {
-        announce(path)
+        Self.announce(path)
         switch try BackgroundServer.start(plan, path, program: Program.path) {
         case .started: return Program.show("Starting zookeeper ... STARTED")
         case .alreadyRunning(let pid):
@@ -169,7 +171,7 @@ struct EntrypointCommand: AsyncParsableCommand {
         Program.show("Stopping zookeeper ... \(result)")
     }
 
-    private func showStatus(_ path: String, _ plan: ContainerPlan) throws {
+    static func showStatus(_ path: String, _ plan: ContainerPlan) throws {
         announce(path)
         if case .words(let host, let port) = plan.health {
             Program.show("Client port found: \(port). Client address: \(host). Client SSL: false.")

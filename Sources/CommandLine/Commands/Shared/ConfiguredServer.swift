@@ -26,7 +26,7 @@ struct ConfiguredServer {
 
     private static var ofContainer: ConfiguredServer? {
         // In a container of another image, a server can be anyone's.
-        guard Files.resolved("/docker-entrypoint.sh") == "/usr/local/bin/aviary",
+        guard Container.isOwnImage,
             let (plan, path) = Container.running
         else { return nil }
         let address = "\(HostName.bracketed(plan.client.host)):\(plan.client.port)"

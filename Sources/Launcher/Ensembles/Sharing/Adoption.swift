@@ -79,7 +79,22 @@ package struct Adoption {
                     ++ "If the key is lost, use --without-key. If those files are only left over, move them away"
             )
         }
+        try refuseRunningServers(of: spec)
         try forgetRecords(on: spec)
+    }
+
+    /// Keeps a new ensemble from the data directories of servers that another tool runs.
+    private func refuseRunningServers(of spec: EnsembleSpec) throws {
+        for files in ServerFolder.all(of: spec, in: path)
+        where spec.runtime == .ssh && files.server.dataDir != nil {
+            guard !files.hasNoData, ServerProcess(files).pid == nil,
+                files.host.taken(files.server.ports).contains(where: { $0.name == "client" })
+            else { continue }
+            throw LauncherError(
+                "\(files.server.host) has data in \(files.dataDirectory), and a server at port \(files.server.ports.client). Nothing was changed. "
+                    ++ "To let the launcher run those servers: \(run: .adopt, spec.connectString, "--ensemble", name)"
+            )
+        }
     }
 
     private func forgetRecords(on spec: EnsembleSpec) throws {

@@ -75,7 +75,7 @@ package struct EnsembleState: Equatable, Sendable {
     }
 
     /// Takes the spec with which servers start; an interrupted change keeps its TLS and its supervision.
-    mutating func begin(_ new: EnsembleSpec, startsAll: Bool) {
+    package mutating func begin(_ new: EnsembleSpec, startsAll: Bool) {
         if spec?.supervised(like: new) != spec { wanted = wanted?.supervised(like: new) }
         if spec?.tls != new.tls { wanted = wanted?.adoptingSettings(of: new) }
         spec = new

@@ -34,7 +34,7 @@ package enum MountedFiles {
         return try pathsWithKeytabs(spec.config.filter { !own.contains($0.key) } + server.config)
     }
 
-    private static func isFile(_ key: String) -> Bool {
+    package static func isFile(_ key: String) -> Bool {
         key == "java.security.auth.login.config" || key == "java.security.krb5.conf"
             || (key.hasPrefix("ssl.") || key.hasPrefix("metricsProvider.ssl."))
                 && [".location", ".passwordPath"].contains { key.hasSuffix($0) }

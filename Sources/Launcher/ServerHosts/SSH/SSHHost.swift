@@ -74,11 +74,14 @@ package final class SSHHost: ServerHost {
     }
 
     /// Sends a question to the host, and returns the answer without its first word.
-    func ask(_ words: [String], _ payload: [UInt8] = []) throws(StorageError) -> HostMessage {
+    package func ask(_ words: [String], _ payload: [UInt8] = [], seconds: Double = 30)
+        throws(StorageError) -> HostMessage
+    {
         let place = words.count > 1 ? words[1] : host
         let result: Result<HostMessage, LauncherError> = state.withLock { state in
-            do throws(LauncherError) { return .success(try exchange(&state, words, payload)) } catch
-            {
+            do throws(LauncherError) {
+                return .success(try exchange(&state, words, payload, seconds))
+            } catch {
                 return .failure(error)
             }
         }
@@ -104,7 +107,7 @@ package final class SSHHost: ServerHost {
     }
 
     private func exchange(
-        _ state: inout sending State, _ words: [String], _ payload: [UInt8]
+        _ state: inout sending State, _ words: [String], _ payload: [UInt8], _ seconds: Double
     ) throws(LauncherError) -> HostMessage {
         let now = MonotonicClock.seconds()
         if state.connection == nil {
@@ -129,7 +132,7 @@ package final class SSHHost: ServerHost {
         }
         do throws(LauncherError) {
             let question = HostMessage(words: words, payload: payload)
-            guard let answer = try state.connection?.ask(question) else {
+            guard let answer = try state.connection?.ask(question, seconds: seconds) else {
                 throw LauncherError("the connection is lost")
             }
             return answer

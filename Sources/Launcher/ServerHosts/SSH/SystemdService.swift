@@ -11,13 +11,13 @@ package struct SystemdService {
     private let id: Int
 
     /// Creates the unit of the server whose folder is `path`.
-    init(path: String, id: Int) {
+    package init(path: String, id: Int) {
         self.path = path
         self.id = id
     }
 
     /// Whether systemd runs this machine, and this user may control it.
-    static var isThere: Bool { isRunning && OwnProcess.user == 0 }
+    package static var isThere: Bool { isRunning && OwnProcess.user == 0 }
 
     static var isRunning: Bool { FileStatus("/run/systemd/system") != nil }
 
@@ -72,7 +72,7 @@ package struct SystemdService {
         return (lists[0].isEmpty || lists[0].contains(quoted)) && !lists[1].contains(quoted)
     }
 
-    private var name: String {
+    package var name: String {
         let parts = path.split(separator: "/").suffix(2)
         return "aviary-\(parts.joined(separator: "-")).service"
     }
@@ -97,12 +97,17 @@ package struct SystemdService {
     ///
     /// Before version 240 systemd cannot append to a file, so the server writes its log itself.
     func text(
-        _ binary: String, _ variables: [String], version: Int = 240, asUser: Bool = false,
+        _ binary: String, _ variables: [String], version: Int = 240, user: String? = nil,
         dataFolders: [String] = []
     )
         -> String
     {
         let log = path + "/server.log"
+        let asUser = user != nil
+        // Adopted servers often have their data in /usr/local.
+        let writable = dataFolders.filter { $0.hasPrefix("/usr/") }.map {
+            "\nReadWritePaths=\(SystemdText.quoted($0))"
+        }
         let appends = version >= 240 && !asUser
         var all = variables + ["AVIARY_PID_FILE=\(path)/server.pid"]
         if !appends, !asUser { all.append("AVIARY_LOG_FILE=\(log)") }
@@ -112,7 +117,7 @@ package struct SystemdService {
         // systemd would open the log as root, in a folder of the user.
         let restricted = """
             /bin/sh -c 'exec "$$0" server "$$1/zoo.cfg" >>"$$1/server.log" 2>&1' \(program) \(folder)
-            User=\(ServiceUser.name)
+            User=\(user ?? "")\(writable.joined())
             \(Self.restrictions)
             """
         let plain = "\(program) server \(SystemdText.quoted(path + "/zoo.cfg"))"
@@ -152,7 +157,7 @@ package struct SystemdService {
         let version = SystemdService.version(Command.run(["systemctl", "--version"]).output)
         let keys = PropertiesFile(try LauncherFile.text(path + "/zoo.cfg") ?? "")
         let unit = text(
-            binary, variables, version: version ?? 240, asUser: ServiceUser.owns(path),
+            binary, variables, version: version ?? 240, user: ServiceUser.owner(of: path)?.name,
             dataFolders: ["dataDir", "dataLogDir"].compactMap { keys[$0]?.value })
         try AtomicFile.write(Array(unit.utf8), to: file, in: POSIXFileSystem())
         try tell(["daemon-reload"])

@@ -27,15 +27,17 @@ struct TakeoverRecord: Equatable {
     static func path(_ port: Int) -> String { "\(folder)/\(port)" }
 
     /// Reads the record of a port; nil if there is none.
-    init?(port: Int) {
-        guard var bytes = try? AtomicFile.read(TakeoverRecord.path(port), in: POSIXFileSystem()),
+    init?(port: Int) { self.init(file: TakeoverRecord.path(port)) }
+
+    init?(file: String) {
+        guard var bytes = try? AtomicFile.read(file, in: POSIXFileSystem()),
             let message = try? HostMessage.take(from: &bytes), message.words.count >= 9,
             message.words[0] == "replaced-1"
         else { return nil }
         let words = message.words
         configuration = words[1]
         unit = words[2].isEmpty ? nil : words[2]
-        guard unit == nil, let user = UInt32(words[5]), let group = UInt32(words[6]),
+        guard let user = UInt32(words[5]), let group = UInt32(words[6]),
             let count = Int(words[8]), count > 0, count <= words.count - 9
         else { return }
         image = ProcessImage(
@@ -54,16 +56,18 @@ struct TakeoverRecord: Equatable {
     ///
     /// The environment of a server can contain passwords, so only this user may read it.
     func write(port: Int) throws {
-        let fileSystem = POSIXFileSystem()
         try TakeoverRecord.makeFolder()
+        try AtomicFile.write(bytes, to: TakeoverRecord.path(port), in: POSIXFileSystem())
+    }
+
+    var bytes: [UInt8] {
         var words = ["replaced-1", configuration, unit ?? ""]
         words += [image?.directory ?? "", image?.output ?? ""]
         words += [image?.user, image?.group].map { $0.map { String($0) } ?? "" }
         words.append(image?.openFilesMax.map { String($0) } ?? "")
         words.append(String(image?.words.count ?? 0))
         words += (image?.words ?? []) + (image?.environment ?? [])
-        try AtomicFile.write(
-            HostMessage(words: words).bytes, to: TakeoverRecord.path(port), in: fileSystem)
+        return HostMessage(words: words).bytes
     }
 
     static func makeFolder(_ folder: String = folder) throws(StorageError) {

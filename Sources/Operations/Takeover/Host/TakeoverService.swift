@@ -11,12 +11,14 @@ package enum TakeoverService {
     /// Examines a server that another program has started, replaces it, or completes a replacement
     /// that was killed.
     package static func answer(_ question: HostMessage) throws -> HostMessage? {
+        if let answer = try AdoptedServer.answer(question.words) { return answer }
         let words = question.words
         let looks = ["takeover-look", "takeover-look-accepting"]
         let questions = looks + ["takeover", "takeover-settle", "takeover-forget"]
         guard questions.contains(words.first ?? ""), words.count == 5, let port = Int(words[2])
         else { return nil }
         let product: ServerProduct = words[3] == "apache" ? .apache : .aviary
+        try AdoptedServer.requireNone(at: port)
         let lock = try TakeoverLock(port: port, isCreating: !looks.contains(words[0]))
         return try withExtendedLifetime(lock) {
             let server = try ReplaceableServer(at: ProbeAddress(host: words[1], port: port))

@@ -79,7 +79,10 @@ struct UnitTakeover {
     /// Returns the text of the drop-in, with `settings` at its end.
     static func text(_ words: [String], settings: [String] = []) -> String {
         let command = words.map { SystemdText.quoted($0) }.joined(separator: " ")
-        let own = ["ExecStart=\(command)", "Restart=on-failure", "RestartSec=2", "LimitNICE=-4"]
+        let own = [
+            "ExecStart=\(command)", "ExecReload=/bin/sh -c 'kill -USR1 $MAINPID'",
+            "Restart=on-failure", "RestartSec=2", "LimitNICE=-4",
+        ]
         return """
             \(sign) of aviary. This unit runs Aviary instead of Apache ZooKeeper. To go
             # back, use the option --back of the takeover. Or stop the unit, remove this file, and type
@@ -126,6 +129,39 @@ struct UnitTakeover {
             ConditionPathExists=!/
 
             """)
+    }
+
+    private var placeholderFile: String { "\(folder)/~~aviary-adopted.conf" }
+
+    /// Ends the server, and leaves a unit that starts nothing.
+    ///
+    /// The unit stays active, because the units of applications can require it.
+    func standIn(for successor: String, ending server: Int32?) throws {
+        let own = [
+            "Type=oneshot", "RemainAfterExit=yes", "Restart=no", "ExecStartPre=",
+            "ExecStart=/bin/true",
+        ]
+        let text = """
+            # Written by 'aviary adopt'. Its option --back removes this file.
+            [Unit]
+            Description=Placeholder: \(successor) runs this server
+            After=\(successor)
+            [Service]
+            \((UnitTakeover.resets + own).joined(separator: "\n"))
+
+            """
+        try fileSystem.makeDirectory(folder)
+        try AtomicFile.write(Array(text.utf8), to: placeholderFile, in: fileSystem)
+        try stop(server)
+        try restart()
+    }
+
+    /// Undoes `standIn`; a server that runs stays as it is.
+    func resume(isRunning: Bool) throws {
+        if try fileSystem.exists(placeholderFile) { try fileSystem.remove(placeholderFile) }
+        guard !isRunning else { return try tell(["daemon-reload"]) }
+        try stop(nil)
+        try restart()
     }
 
     /// Lets a unit that does not run the server start Aviary from now on.
