@@ -23,12 +23,12 @@ IMAGES = {
 DATA, LOG = IMAGES["confluent"][:2]
 # The image, its volumes, and the user that the refusal leads to. ./NAME is a folder of root, for which the old service ran as root.
 CELLS = [
-    ("official", "", None), ("official", "/data /datalog", None), ("official", "a:/data", None), ("official", "b:/datalog", None),
-    ("official", "a:/data b:/datalog", None), ("official", "./a:/data ./b:/datalog", "root"),
-    ("bitnami", "/bitnami", "1001"), ("bitnami", "a:/bitnami", "1001"), ("bitnami", "a:/bitnami/zookeeper/data", "1001"),
-    ("bitnami", "./a:/bitnami/zookeeper", "root"),
-    ("confluent", "", None), ("confluent", f"{DATA} {LOG}", None), ("confluent", f"a:{DATA}", None), ("confluent", "a:/var/lib/zookeeper", None),
-    ("confluent", f"a:{DATA} b:{LOG}", None), ("confluent", f"./a:{DATA} ./b:{LOG}", "root"),
+    ("official", "", None), ("official", "/data /datalog", None), ("official", "one:/data", None), ("official", "two:/datalog", None),
+    ("official", "one:/data two:/datalog", None), ("official", "./one:/data ./two:/datalog", "root"),
+    ("bitnami", "/bitnami", "1001"), ("bitnami", "one:/bitnami", "1001"), ("bitnami", "one:/bitnami/zookeeper/data", "1001"),
+    ("bitnami", "./one:/bitnami/zookeeper", "root"),
+    ("confluent", "", None), ("confluent", f"{DATA} {LOG}", None), ("confluent", f"one:{DATA}", None), ("confluent", "one:/var/lib/zookeeper", None),
+    ("confluent", f"one:{DATA} two:{LOG}", None), ("confluent", f"./one:{DATA} ./two:{LOG}", "root"),
 ]
 
 
@@ -41,7 +41,8 @@ def engine(module_engine, tmp_path_factory):
     files = {"ours-confluent": (places.ROOT / "docker/Dockerfile.confluent").read_text().replace("=aviary", f"={module_engine.image}")}
     for name, (data, log, user, are_volumes) in IMAGES.items():
         files[name] = (
-            f"FROM {base}\nUSER 0\nRUN mkdir -p {data} {log} && chown {user} {data} {log} && sed -i /myid/d /start.sh && "
+            f"FROM {base}\nUSER 0\nRUN echo root:x:0:0::/: >/etc/passwd && mkdir -p {data} {log} && chown {user} {data} {log} && "
+            "sed -i /myid/d /start.sh && "
             f"printf 'dataDir={data}\\ndataLogDir={log}\\nclientPort=2181\\nadmin.enableServer=false\\n' >/conf/zoo.cfg\nUSER {user}\n"
             + (f"VOLUME {data} {log}\n" if are_volumes else ""))
     for name, text in files.items():
@@ -56,7 +57,7 @@ def up(engine, tmp_path):
 
     def start(image, volumes, **keys):
         service = {"image": image, "volumes": volumes.split(), "network_mode": "bridge", **keys}
-        project.text = json.dumps({"services": {"zoo": service}, "volumes": {"a": {}, "b": {}}})
+        project.text = json.dumps({"services": {"zoo": service}, "volumes": {"one": {}, "two": {}}})
         project("up", "-d")
         return engines.Container(engine, project("ps", "-aq", "zoo"))
     yield start
@@ -89,10 +90,10 @@ def test_the_data_stays_or_the_server_stops_with_the_cure(engine, up, image, vol
 
 def test_the_usual_image_refuses_the_half_of_confluents_data(engine, up):
     keys = {"environment": {"ZOOKEEPER_CLIENT_PORT": "2181"}}
-    old = up(f"{engines.MARK}-confluent", f"a:{DATA}", **keys)
+    old = up(f"{engines.MARK}-confluent", f"one:{DATA}", **keys)
     add(old, "before")
     [log] = [each["Name"] for each in old.inspect()["Mounts"] if each["Destination"] == LOG]
-    server = up(engine.image, f"a:{DATA}", **keys)
+    server = up(engine.image, f"one:{DATA}", **keys)
     assert server.ended() == 65 and "dangling=true" in server.log and log in engine("volume", "ls", "-f", "dangling=true")
     cured = engine.run("--volumes-from", server.id, "-v", f"{log}:{LOG}", engine.image)
     assert add(cured, "between") == {"before", "between"}
@@ -100,6 +101,6 @@ def test_the_usual_image_refuses_the_half_of_confluents_data(engine, up):
     engine("volume", "rm", log)
 
 
-@pytest.mark.parametrize("volumes, warns", [("a:/data", True), ("a:/opt/zookeeper-3.4.13/data", True), ("", False), ("a:/data b:/datalog", False)])
+@pytest.mark.parametrize("volumes, warns", [("one:/data", True), ("one:/opt/zookeeper-3.4.13/data", True), ("", False), ("one:/data two:/datalog", False)])
 def test_a_first_start_warns_if_only_a_part_outlives_the_container(engine, up, volumes, warns):
     assert ("outlives this container" in up(engine.image, volumes).wait_ready().log) == warns

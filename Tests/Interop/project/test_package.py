@@ -239,6 +239,10 @@ def test_systemd_runs_the_server_of_the_package(machine):
     # It also names faults in units of the distribution.
     assert "zookeeper" not in machine("systemd-analyze verify --man=no zookeeper.service 2>&1")
 
+    machine("echo maxClientCnxns=77 >>/etc/zookeeper/conf/zoo.cfg; systemctl reload zookeeper")
+    machine.until("journalctl --unit zookeeper | grep 'maxClientCnxns.*77'")
+    assert process() == first
+
     machine(f"kill -9 {first}")
     machine.until("aviary cli get /orders")
     assert process() not in (0, first)

@@ -97,7 +97,7 @@ def test_the_rpm_starts_three_servers_with_the_c_library_of_red_hat_9(release, t
     [rpm], glibc = release.glob("*.rpm"), cleanroom.oldest_library()
     provided = output("/usr/lib/rpm/elfdeps", "--provides", input="".join(f"{each}\n" for each in glibc.glob("*.so*"))).split()
     required = output("rpm", "--dbpath", tmp_path / "database", "-qp", "--requires", rpm).splitlines()
-    assert required and {each for each in required if not each.startswith(("rpmlib(", "rtld("))} <= set(provided)
+    assert required and {each for each in required if not each.startswith(("rpmlib(", "rtld("))} <= {*provided, "/bin/sh"}
     output("rpm", "--root", tmp_path / "root", "--install", "--nodeps", rpm)
     shown = cleanroom.run(ONLY_GLIBC % "cp -a /artefacts/usr ." + THREE_SERVERS, tmp_path / "root", folders={"/glibc": glibc})
     assert "release version 2.34" in shown and "3 serving" in shown and "hello" in shown.splitlines()

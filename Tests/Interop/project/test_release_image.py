@@ -88,6 +88,7 @@ def test_docker_runs_the_archive_with_the_settings_of_the_dockerfile(engine, loa
         return {key: value for key, value in json.loads(engine("image", "inspect", image))[0]["Config"].items() if key != "ArgsEscaped"}
 
     assert settings(loaded) == settings(engine.image)
+    assert "/var/lib/zookeeper/log" in settings(f"{loaded}-confluent")["Volumes"]
     server = engine.run(loaded).wait_ready()
     assert "zookeeper" in server.exec("zkCli.sh", "ls", "/")
     assert "Redistribution" in server.exec("cat", NOTICE)

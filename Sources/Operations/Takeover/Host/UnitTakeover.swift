@@ -142,7 +142,7 @@ struct UnitTakeover {
             "ExecStart=/bin/true",
         ]
         let text = """
-            # Written by 'aviary adopt'. Its option --back removes this file.
+            # Written by the adoption of aviary. Its option --back removes this file.
             [Unit]
             Description=Placeholder: \(successor) runs this server
             After=\(successor)
