@@ -1,3 +1,4 @@
+import CAllocator
 import Configuration
 import Storage
 import SystemCalls
@@ -12,6 +13,7 @@ enum ServerProcess {
         // setting they leave no zombies.
         if OwnProcess.id == 1 { Signal.child.ignore() }
         OwnProcess.raiseOpenFilesMax()
+        aviary_limit_idle_memory()
     }
 
     /// Writes the process id to the file descriptor that the launcher passes in `AVIARY_PID_FD`.
