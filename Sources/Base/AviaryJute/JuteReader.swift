@@ -120,7 +120,9 @@ extension Array where Element == UInt8 {
     @inlinable
     package init(copying span: RawSpan) {
         // The closure copies and does not keep the pointer.
-        self = unsafe span.withUnsafeBytes { pointer in unsafe [UInt8](pointer) }
+        self = unsafe span.withUnsafeBytes {
+            unsafe [UInt8]($0.assumingMemoryBound(to: UInt8.self))
+        }
     }
 
     /// A view of the bytes, without a copy.

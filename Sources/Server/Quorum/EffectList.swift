@@ -6,8 +6,8 @@ import AviaryRecords
 /// Packets of one link are collected until another effect must come after them, so a batch of
 /// commits leaves in one write per learner. Proposals to append are collected in the same way.
 struct EffectList {
-    private var list: [QuorumEffect] = []
-    private var appended: [Proposal] = []
+    private var list = Batch<QuorumEffect>()
+    private var appended = Batch<Proposal>()
     private var outgoing: [(link: LinkID, bytes: [UInt8], isShared: Bool)] = []
 
     /// The size from which a packet is not collected with its neighbours.
@@ -22,9 +22,10 @@ struct EffectList {
     /// Returns the collected effects and empties the list.
     mutating func take() -> [QuorumEffect] {
         flush()
-        let taken = list
-        list = []
-        return taken
+        let effects = list.take()
+        // The last proposals can be large.
+        if effects.isEmpty { _ = appended.take() }
+        return effects
     }
 
     /// Appends an effect after all packets sent so far and before all later ones.
@@ -71,18 +72,33 @@ struct EffectList {
 
     /// Sends a packet on a quorum link.
     mutating func send(_ link: LinkID, _ packet: QuorumPacket) {
-        send(link, packet.encoded)
+        guard packet.identities == nil, packet.size < EffectList.sharedSizeMin, !trail.isKept else {
+            return send(link, packet.encoded)
+        }
+        if let last = outgoing.lastIndex(where: { $0.link == link }), !outgoing[last].isShared {
+            return packet.append(to: &outgoing[last].bytes)
+        }
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(max(packet.size, 960))
+        packet.append(to: &bytes)
+        outgoing.append((link, bytes, false))
+    }
+
+    /// Sends a packet that goes to several links; `shared` keeps the bytes of a large one for them.
+    mutating func send(_ link: LinkID, _ packet: QuorumPacket, sharing shared: inout [UInt8]) {
+        guard packet.size >= EffectList.sharedSizeMin else { return send(link, packet) }
+        if shared.isEmpty { shared = packet.encoded }
+        send(link, shared)
     }
 
     /// Sends a packet without data.
     mutating func send(_ link: LinkID, _ kind: QuorumPacket.Kind, _ zxid: Zxid) {
-        send(link, QuorumPacket(kind, zxid: zxid).encoded)
+        send(link, QuorumPacket(kind, zxid: zxid))
     }
 
     private mutating func flushAppended() {
         if appended.isEmpty { return }
-        list.append(.append(appended))
-        appended = []
+        list.append(.append(appended.take()))
     }
 
     /// Lets the packets sent so far leave before all later effects.
@@ -95,6 +111,25 @@ struct EffectList {
 }
 
 extension QuorumPacket {
+    /// The number of its bytes on the wire, without identities.
+    var size: Int { 20 + (data?.count ?? 0) }
+
+    /// Appends the bytes of a packet without identities.
+    fileprivate func append(to bytes: inout [UInt8]) {
+        let words = (
+            kind.rawValue.bigEndian, Int32(zxid.rawValue >> 32).bigEndian,
+            Int32(truncatingIfNeeded: zxid.rawValue).bigEndian, Int32(data?.count ?? -1).bigEndian,
+            Int32(-1)
+        )
+        // The closure copies and does not keep the pointer.
+        unsafe withUnsafeBytes(of: words) { frame in
+            guard let data else { return unsafe bytes.append(contentsOf: frame) }
+            unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: frame[..<16]))
+            bytes += data
+            unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: frame[16...]))
+        }
+    }
+
     /// The packet's bytes on the wire.
     var encoded: [UInt8] {
         JuteWriter.bytes(capacity: 24 + (data?.count ?? 0)) { write(to: &$0) }

@@ -143,7 +143,7 @@ struct PeerContext {
     var syncTime: Int64 { settings.tickTime * settings.syncLimit }
 
     /// Returns whether `servers` are a quorum of the configuration in force and of a proposed one.
-    func isQuorum(_ servers: Set<ServerID>) -> Bool {
+    func isQuorum(_ servers: some Collection<ServerID>) -> Bool {
         if Mutant.changeByNewQuorum.isOn { return isQuorum(servers, of: lastSeen) }
         guard isQuorum(servers, of: committed) else { return false }
         if Mutant.changeByOldQuorum.isOn { return true }
@@ -151,7 +151,7 @@ struct PeerContext {
     }
 
     /// Returns whether `servers` are a quorum of `membership`.
-    func isQuorum(_ servers: Set<ServerID>, of membership: Membership) -> Bool {
+    func isQuorum(_ servers: some Collection<ServerID>, of membership: Membership) -> Bool {
         QuorumSystem(membership).contains(servers)
     }
 

@@ -15,12 +15,15 @@ extension DataTree {
         var application = Application(
             zxid: transaction.header.zxid, time: transaction.header.time,
             session: transaction.header.session, gathersEvents: gatheringEvents)
+        swap(&application.events, &lastEvents)
+        application.events.removeAll(keepingCapacity: true)
         let result: TransactionResult
         switch transaction.body {
         case .multi(let operations): result = applyMulti(operations, &application)
         case let body: result = apply(body, &application)
         }
         lastProcessed = max(lastProcessed, transaction.header.zxid)
+        if application.events.count <= 64 { lastEvents = application.events }
         return Applied(result, events: application.events)
     }
 
@@ -176,7 +179,7 @@ extension DataTree {
         countChange(of: path, bytes: dataLength(of: index) - former)
         if application.gathersEvents {
             application.events.append(
-                TreeEvent(.dataChanged, self.path(of: index), acl: acl(of: index)))
+                TreeEvent(.dataChanged, index == .root ? .root : path, acl: acl(of: index)))
         }
         return .changed(self.stat(of: index))
     }

@@ -11,6 +11,8 @@ package import AviaryRecords
 package final class DataTree {
     let slab = ZnodeSlab()
     let table = PathTable()
+    /// The events of the last transaction; the next one uses their memory again.
+    var lastEvents: [TreeEvent] = []
     let hash: PathHash
     var acls = ACLTable()
     var owners = OwnerIndex()

@@ -42,6 +42,7 @@ struct LogWorkerTests {
         // A power failure loses none of them.
         let names = try fileSystem.list(directories.logs)
         #expect(names == ["log.1"])
+        worker.close()
         try pool.syncShutdownGracefully()
     }
 
@@ -53,6 +54,7 @@ struct LogWorkerTests {
         worker.append([entry(3)])
         try worker.reset()
         #expect(try fileSystem.list(directories.logs) == ["log.1", "log.3"])
+        worker.close()
         try pool.syncShutdownGracefully()
     }
 
@@ -82,6 +84,7 @@ struct LogWorkerTests {
         worker.append([entry(303)], isHeld: true)
         #expect(worker.writeHere() == nil)
         #expect(throws: StorageError.self) { try worker.flush() }
+        worker.close()
         try pool.syncShutdownGracefully()
     }
 
@@ -96,6 +99,7 @@ struct LogWorkerTests {
         #expect(throws: StorageError.self) { try worker.flush() }
         #expect(reports.withLockedValue { $0.map(\.zxid) } == [Zxid(1), nil])
         #expect(reports.withLockedValue { $0.map(\.generation) } == [0, 1])
+        worker.close()
         try pool.syncShutdownGracefully()
     }
 }

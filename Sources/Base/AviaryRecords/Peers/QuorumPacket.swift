@@ -213,13 +213,14 @@ public struct ForwardedRequest: Equatable, Sendable {
 
     /// The request as a REQUEST packet.
     public var packet: QuorumPacket {
-        var writer = JuteWriter(capacity: 16 + body.count)
-        writer.writeInt64(session.rawValue)
-        writer.writeInt32(cxid.rawValue)
-        writer.writeInt32(type.rawValue)
-        writer.writeBytes(body)
+        let data = JuteWriter.bytes(capacity: 16 + body.count) { writer in
+            writer.writeInt64(session.rawValue)
+            writer.writeInt32(cxid.rawValue)
+            writer.writeInt32(type.rawValue)
+            writer.writeBytes(body)
+        }
         return QuorumPacket(
-            .request, zxid: .none, data: writer.copyBytes(),
+            .request, zxid: .none, data: data,
             identities: identities.isEmpty ? nil : identities)
     }
 

@@ -18,7 +18,8 @@ extension Path {
         let dot = UInt8(ascii: ".")
         var length = 0
         var dots = 0
-        for byte in bytes.dropFirst() + [Path.slash] {
+        for index in 1...bytes.count {
+            let byte = index < bytes.count ? bytes[index] : Path.slash
             if byte == Path.slash {
                 if length == 0 || (dots == length && length <= 2) { return false }
                 length = 0

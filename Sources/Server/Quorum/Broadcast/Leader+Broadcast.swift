@@ -21,11 +21,12 @@ extension Leader {
         context.history.append(proposal)
         context.effects.append(proposal)
         lag.proposed(proposal.zxid, now: context.now)
-        let bytes = proposal.packet(.proposal).encoded
-        bytesSinceSync += bytes.count
+        let packet = proposal.packet(.proposal)
+        var shared: [UInt8] = []
+        bytesSinceSync += packet.size
         for index in learners.indices
         where learners[index].isForwarding && learners[index].kind == .follower {
-            context.effects.send(learners[index].link, bytes)
+            context.effects.send(learners[index].link, packet, sharing: &shared)
             learners[index].proposed(proposal.zxid, now: context.now)
         }
     }
@@ -98,21 +99,25 @@ extension Leader {
 
     /// Returns the last zxid that a quorum of the governing configurations has on disk; nil if
     /// nothing new can be committed.
-    private func committable(_ context: PeerContext) -> Zxid? {
+    private mutating func committable(_ context: PeerContext) -> Zxid? {
         guard let first = context.history.tail.first?.zxid else { return nil }
         let own =
             Mutant.leaderCountsUnsynced.isOn ? context.history.lastLogged : context.history.durable
-        var marks = [(server: context.settings.myID, zxid: own)]
-        for learner in learners where learner.isForwarding && learner.kind == .follower {
-            marks.append((learner.server, learner.acknowledged))
+        var (marks, servers) = exchange(&tally, with: ([], []))
+        defer { tally = (marks, servers) }
+        marks.removeAll(keepingCapacity: true)
+        servers.removeAll(keepingCapacity: true)
+        marks.append((context.settings.myID, own))
+        for index in learners.indices
+        where learners[index].isForwarding && learners[index].kind == .follower {
+            marks.append((learners[index].server, learners[index].acknowledged))
         }
         // Find the largest mark such that the servers at or above it are a quorum.
         marks.sort { $0.zxid > $1.zxid }
-        var servers: Set<ServerID> = []
         var beforeChange: Zxid?
         for mark in marks {
             guard mark.zxid >= first else { break }
-            servers.insert(mark.server)
+            servers.append(mark.server)
             if context.isQuorum(servers) {
                 return beforeChange.map { max($0, mark.zxid) } ?? mark.zxid
             }
@@ -137,19 +142,16 @@ extension Leader {
                 return
             }
             context.effects.addLocal(.deliver(proposal))
-            let commit = QuorumPacket(.commit, zxid: proposal.zxid).encoded
-            var inform: [UInt8]?
+            var inform: [UInt8] = []
             for index in learners.indices where learners[index].isForwarding {
-                let learner = learners[index]
-                switch learner.kind {
+                let link = learners[index].link
+                switch learners[index].kind {
                 case .follower:
-                    context.effects.send(learner.link, commit)
+                    context.effects.send(link, .commit, proposal.zxid)
                 case .observer:
-                    let bytes = inform ?? proposal.packet(.inform).encoded
-                    inform = bytes
                     learners[index].figures.packetsSent += 1
                     learners[index].figures.lastZxid = proposal.zxid
-                    context.effects.send(learner.link, bytes)
+                    context.effects.send(link, proposal.packet(.inform), sharing: &inform)
                 }
             }
         }

@@ -51,6 +51,8 @@ struct Leader: LearnerMaster {
     var snapshotReceivers: Set<ServerID> = []
     /// Whether ACKs have arrived that were not counted yet.
     var hasNewAcknowledgements = false
+    /// The memory in which `committable` counts them.
+    var tally: (marks: [(server: ServerID, zxid: Zxid)], servers: [ServerID]) = ([], [])
     /// The planned hand-over to another leader.
     var handOver: HandOver?
     /// Servers that were reported in the log for knowing a later configuration.

@@ -36,8 +36,8 @@ extension Proposal {
     /// Checks only the type, because every proposal of a leader is tested.
     private var isReconfiguration: Bool {
         guard bytes.count > Proposal.typeOffset + 4 else { return false }
-        let type = bytes[Proposal.typeOffset..<Proposal.typeOffset + 4]
-        return type.reduce(into: UInt32(0)) { $0 = $0 << 8 | UInt32($1) }
-            == UInt32(bitPattern: OpCode.reconfig.rawValue)
+        var reader = JuteReader(bytes.rawSpan)
+        try? reader.skip(Proposal.typeOffset)
+        return (try? reader.readInt32()) == OpCode.reconfig.rawValue
     }
 }

@@ -28,9 +28,8 @@ struct ProposalQueue {
 
     mutating func popFirst() -> Proposal? {
         guard head < storage.count else { return nil }
-        let first = storage[head]
-        // Release the bytes of the removed proposal.
-        storage[head].bytes = []
+        let first = Proposal(
+            zxid: storage[head].zxid, bytes: exchange(&storage[head].bytes, with: []))
         head += 1
         byteCount -= first.bytes.count
         if head == storage.count {

@@ -38,7 +38,7 @@ struct QuorumSystem {
     }
 
     /// Returns whether `servers` are a quorum; servers without a vote are ignored.
-    func contains(_ servers: Set<ServerID>) -> Bool {
+    func contains(_ servers: some Collection<ServerID>) -> Bool {
         switch kind {
         case .majority:
             let count = voters.count { servers.contains($0) }

@@ -21,16 +21,20 @@ struct ProposedWrites {
     // MARK: Members of an ensemble
 
     /// Keeps a transaction until it is committed.
-    mutating func keep(_ transaction: Transaction) {
+    mutating func keep(_ transaction: consuming Transaction) {
         if decoded.count < ProposedWrites.decodedMax { decoded.append(transaction) }
     }
 
     /// Returns a committed transaction; nil if it was not kept.
     mutating func take(_ zxid: Zxid) -> Transaction? {
         // Earlier ones were given up, for example when a learner got a snapshot.
-        while let first = decoded.first, first.header.zxid < zxid { decoded.removeFirst() }
-        guard decoded.first?.header.zxid == zxid else { return nil }
-        return decoded.removeFirst()
+        while let first = decoded.popFirst() {
+            if first.header.zxid == zxid { return first }
+            guard first.header.zxid > zxid else { continue }
+            decoded.prepend(first)
+            break
+        }
+        return nil
     }
 
     // MARK: Standalone servers

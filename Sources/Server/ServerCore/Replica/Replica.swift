@@ -23,7 +23,7 @@ package final class Replica {
     var access: AccessControl
     let seed: UInt64
     var now: Moment
-    private(set) var effects: [ReplicaEffect] = []
+    private(set) var effects = Batch<ReplicaEffect>()
 
     let database: Database
     var watches = WatchTable()
@@ -198,10 +198,7 @@ package final class Replica {
     }
 
     /// Returns the effects since the last call, in the order in which the driver must perform them.
-    package func takeEffects() -> [ReplicaEffect] {
-        defer { effects.removeAll(keepingCapacity: true) }
-        return effects
-    }
+    package func takeEffects() -> [ReplicaEffect] { effects.take() }
 
     /// Whether the driver has effects or output to take.
     package var hasEffects: Bool { !effects.isEmpty || !output.isEmpty }

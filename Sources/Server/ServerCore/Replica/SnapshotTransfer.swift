@@ -37,7 +37,9 @@ final class SnapshotTransfer {
     fileprivate var backlog: Int { heldSize + (tree?.keptSize ?? 0) }
 
     fileprivate func hold(_ packets: [UInt8]) {
-        held.append(packets)
+        // A small packet comes with room for many more.
+        held.append(
+            packets.capacity > 2 * packets.count ? Array(copying: packets.rawSpan) : packets)
         newCount += packets.count
         heldSize += packets.count
     }

@@ -136,7 +136,9 @@ struct PendingChanges {
     mutating func applied(_ zxid: Zxid) {
         while orderStart < order.count, order[orderStart].zxid <= zxid {
             let path = order[orderStart].path
-            if let pending = znodes[path], pending.zxid <= zxid { znodes[path] = nil }
+            if let index = znodes.index(forKey: path), znodes.values[index].zxid <= zxid {
+                znodes.remove(at: index)
+            }
             growth -= order[orderStart].growth
             orderStart += 1
         }

@@ -16,7 +16,7 @@ struct CreateOperation: Equatable {
 }
 
 /// A decoded request that changes the data or the sessions of the ensemble.
-indirect enum WriteRequest: Equatable {
+enum WriteRequest: Equatable {
     case create(CreateOperation)
     case delete(Path?, version: Int32)
     case setData(Path?, data: [UInt8]?, version: Int32)
@@ -24,7 +24,7 @@ indirect enum WriteRequest: Equatable {
     case check(Path?, version: Int32)
     case multi([WriteRequest])
     /// An operation of a multi in Keeper's dialect.
-    case extended(ExtendedWrite)
+    indirect case extended(ExtendedWrite)
     case createSession(timeout: Int32)
     case closeSession
     case reconfig(ReconfigRequest)

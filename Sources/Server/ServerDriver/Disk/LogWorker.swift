@@ -30,8 +30,10 @@ final class LogWorker: @unchecked Sendable {
     // belongs to the thread while the state is `busy`, and to the event loop while it is `idle`.
     private enum State { case idle, busy }
 
+    /// Wakes the thread; a job of the pool for each sync would cost more than the rest of the hand-over.
+    private let alarm = DispatchSemaphore(value: 0)
     private let lock = ConditionLock(value: State.idle)
-    private let pool: NIOThreadPool
+    private var isClosed = false
     /// The most bytes that wait for the thread; only the event loop uses this.
     var queueSizeMax: Int
     private var log: TransactionLog
@@ -66,9 +68,20 @@ final class LogWorker: @unchecked Sendable {
         report: @escaping @Sendable (Int, Result<LogSync, StorageError>) -> Void
     ) {
         self.log = log
-        self.pool = pool
         self.queueSizeMax = queueSizeMax
         self.report = report
+        pool.submit { [self] _ in
+            repeat { alarm.wait() } while drain()
+        }
+    }
+
+    /// Writes what is queued, and gives the thread back to its pool; later entries are written by the caller.
+    func close() {
+        lock.lock(whenValue: .idle)
+        isClosed = true
+        isBusy = true
+        lock.unlock(withValue: .busy)
+        alarm.signal()
     }
 
     /// Queues entries.
@@ -134,20 +147,23 @@ final class LogWorker: @unchecked Sendable {
     private func start() {
         isHeld = false
         let wasBusy = isBusy
+        let hasThread = !isClosed
         isBusy = true
         lock.unlock(withValue: .busy)
         guard !wasBusy else { return }
-        pool.submit { [self] _ in drain() }
+        if hasThread { alarm.signal() } else { _ = drain() }
     }
 
-    private func drain() {
+    /// Writes until nothing waits; returns whether the thread goes on.
+    private func drain() -> Bool {
         while true {
             lock.lock()
             let roll = nextRoll.take()
             defer { roll?.leave() }
             guard failure == nil, roll != nil || shouldExtend || !waiting.isEmpty else {
                 isBusy = false
-                return lock.unlock(withValue: .idle)
+                defer { lock.unlock(withValue: .idle) }
+                return !isClosed
             }
             swap(&waiting, &writing)
             let generation = generation

@@ -22,6 +22,7 @@ final class RunningServer {
     /// The I/O threads; nil if the server has none.
     var ioGroup: MultiThreadedEventLoopGroup?
     private let logPool = NIOThreadPool(numberOfThreads: 1)
+    private var logWorker: LogWorker?
     let snapshotPool = NIOThreadPool(numberOfThreads: 1)
     let identity: ServerIdentity?
     /// The program that this server is a part of; nil for a program of its own.
@@ -97,6 +98,8 @@ final class RunningServer {
     /// Writes everything queued to disk, so that a clean stop loses nothing.
     private func stop(_ host: EventLoopFuture<NIOLoopBound<ReplicaHost>>, _ loop: any EventLoop) {
         _ = try? host.flatMapThrowing { try $0.value.stop() }.wait()
+        let this = UncheckedBox(self)
+        try? loop.submit { this.value.logWorker?.close() }.wait()
         try? logPool.syncShutdownGracefully()
         try? snapshotPool.syncShutdownGracefully()
         try? ioGroup?.syncShutdownGracefully()
@@ -191,6 +194,7 @@ final class RunningServer {
         ) { generation, result in
             loop.execute { host.value.host?.logged(generation, result) }
         }
+        logWorker = worker
         let compression = configuration.snapshotCompression.flatMap {
             SnapshotCompression(rawValue: $0)
         }

@@ -34,8 +34,8 @@ final class PeerTransport {
     private let logins: PeerLogins?
     /// The link to the leader that has had its second dial, with a new Kerberos ticket.
     private var redialed: LinkID?
-    private var channels: [LinkID: any Channel] = [:]
-    private var unflushed: Set<LinkID> = []
+    private var channels: [LinkID: LinkOutput] = [:]
+    private var unflushed: [LinkOutput] = []
     /// The last large packet, which is often the next one for another link.
     private var last: (bytes: [UInt8], buffer: ByteBuffer)?
     private static let largePacketMin = 4096
@@ -168,7 +168,8 @@ final class PeerTransport {
         _ channel: any Channel, _ link: LinkID, _ port: PeerPort, _ origin: LinkOrigin,
         _ refusal: CertificateRefusal
     ) {
-        channels[link] = channel
+        channels[link] = LinkOutput(
+            link, channel, isPlain: port != .election && security == nil && logins == nil)
         let handler = LinkHandler(host: host, link: link, port: port) { [weak self] event in
             switch event {
             case .closed:
@@ -333,24 +334,21 @@ final class PeerTransport {
     }
 
     func send(_ link: LinkID, _ bytes: [UInt8]) {
-        guard let channel = channels[link] else { return }
-        unflushed.insert(link)
+        guard let output = channels[link] else { return }
+        if !output.needsFlush { unflushed.append(output) }
+        guard bytes.count >= PeerTransport.largePacketMin else { return output.write(bytes) }
         // Arrays that share their memory are equal at once, and others differ early in their zxids.
-        if let last, last.bytes == bytes { return channel.write(last.buffer, promise: nil) }
+        if let last, last.bytes == bytes { return output.write(last.buffer) }
         let buffer = ByteBuffer(bytes: bytes)
-        if bytes.count >= PeerTransport.largePacketMin { last = (bytes, buffer) }
-        channel.write(buffer, promise: nil)
+        last = (bytes, buffer)
+        output.write(buffer)
     }
 
     /// Sends everything written since the last call, in one piece for each link.
     func flush() {
-        for link in unflushed {
-            guard let channel = channels[link] else { continue }
-            channel.flush()
-            if !channel.isWritable, channel.isActive {
-                let size = try? channel.syncOptions?.getOption(.bufferedWritableBytes)
-                host.replica.noteBacklog(size ?? 0, of: link)
-            }
+        guard !unflushed.isEmpty else { return }
+        for output in unflushed where output.needsFlush {
+            if let size = output.flush() { host.replica.noteBacklog(size, of: output.link) }
         }
         unflushed.removeAll(keepingCapacity: true)
         last = nil
@@ -360,15 +358,16 @@ final class PeerTransport {
     ///
     /// It is never called if the link closes first.
     func whenWritten(_ link: LinkID, _ body: @escaping () -> Void) {
-        guard let channel = channels[link] else { return }
+        guard let output = channels[link] else { return }
+        if let size = output.flush() { host.replica.noteBacklog(size, of: link) }
         let body = NIOLoopBound(body, eventLoop: host.loop)
-        channel.writeAndFlush(ByteBuffer()).whenSuccess { body.value() }
+        output.channel.writeAndFlush(ByteBuffer()).whenSuccess { body.value() }
     }
 
     func close(_ link: LinkID) {
-        guard let channel = channels.removeValue(forKey: link) else { return }
-        unflushed.remove(link)
-        channel.flush()
+        guard let output = channels.removeValue(forKey: link) else { return }
+        let channel = output.channel
+        output.flush()
         guard channel.isWritable else { return channel.close(promise: nil) }
         // Close only after the output has been sent: a new channel writes later, and a greeting
         // that asks for a call would be lost. The time is limited, because a peer may read nothing.

@@ -216,6 +216,8 @@ final class ReplicaHost {
             for effect in replica.takeEffects() { perform(effect) }
             if clients.hasWork { clients.goOn() }
         } while replica.hasEffects || clients.hasWork
+        // This releases the last ones.
+        _ = replica.takeEffects()
     }
 
     private func flush() {
