@@ -92,9 +92,10 @@ def one_server(peers: Peers) -> Targets:
     return {kind: (s.address, [s.process.pid]) for kind, s in servers.items()}
 
 
-def three_servers(peers: Peers) -> Targets:
+def three_servers(peers: Peers, is_at_leader: bool = True) -> Targets:
+    """All clients use the leader, as those of the floor do."""
     ensembles = {kind: peers.ensemble(kind).start().wait_ready() for kind in peers.kinds}
-    return {kind: (e.addresses, [s.process.pid for s in e]) for kind, e in ensembles.items()}
+    return {kind: (e.leader().address if is_at_leader else e.addresses, [s.process.pid for s in e]) for kind, e in ensembles.items()}
 
 
 def reads(peers: Peers, options: argparse.Namespace) -> Figures:
@@ -147,8 +148,6 @@ def single(peers: Peers, options: argparse.Namespace) -> Figures:
     yield from processor_time(options, "one client's set, one server", {**targets, "floor": (floor.address, floor.pids)}, *words)
     peers.clear()
     targets = three_servers(peers)
-    for kind, ensemble in zip(peers.kinds, list(peers.running)):
-        targets[kind] = (ensemble.leader().address, targets[kind][1])
     floor = peers.floor(disks=3)
     time_used, rate = processor_time(options, "one client's set, three servers", {**targets, "floor": (floor.address, floor.pids)}, *words)
     etcd = peers.etcd()

@@ -6,6 +6,7 @@
  *   floor PORT SIZE FILE PORT PORT   a leader: a change is on two of three disks before the answer
  *   floor --follow PORT FILE         one of its two followers
  *
+ * FLOOR_HOST is an address to use in place of 127.0.0.1. The followers of a leader have the next two then.
  * A change is a set, and the begin or end of a session. All changes that have arrived share one sync.
  *
  * Build: cc -O2 -o floor floor.c */
@@ -43,6 +44,7 @@ static int listener(int port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	int one = 1, fd = socket(AF_INET, SOCK_STREAM, 0);
+	if (getenv("FLOOR_HOST")) a.sin_addr.s_addr = inet_addr(getenv("FLOOR_HOST"));
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
 	if (bind(fd, (struct sockaddr *)&a, sizeof a) || listen(fd, 64)) err(2, "port %d", port);
 	return fd;
@@ -51,6 +53,7 @@ static void quick(int fd) { int one = 1; setsockopt(fd, IPPROTO_TCP, TCP_NODELAY
 static int dial(int port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	if (getenv("FLOOR_HOST")) a.sin_addr.s_addr = htonl(ntohl(inet_addr(getenv("FLOOR_HOST"))) + 1 + followers);
 	for (int i = 0; i < 500; i++) {
 		int fd = socket(AF_INET, SOCK_STREAM, 0);
 		if (!connect(fd, (struct sockaddr *)&a, sizeof a)) { quick(fd); return fd; }

@@ -15,7 +15,7 @@ def prod_mix(peers: Peers, options: argparse.Namespace) -> Figures:
     """The weights of Keeper's workload "prod-mix", with ordinary opcodes. Each session has one request under way."""
     sheet = Sheet("prod-mix, 640 sessions on three servers")
     runs = {kind: functools.partial(load, *target, "--op", "prod-mix", "--connections", 640, "--keys", 64, "--size", 81,
-                                    "--seconds", options.seconds, "--warmup", 0.3) for kind, target in three_servers(peers).items()}
+                                    "--seconds", options.seconds, "--warmup", 0.3) for kind, target in three_servers(peers, is_at_leader=False).items()}
     for kind, run in runs.items():
         with sheet.attempt(kind):
             warm_up(options, kind, sheet.title, run)

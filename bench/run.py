@@ -30,6 +30,7 @@ import crowds
 import figures
 import keeper
 import large
+import writes
 from faults import compare
 from figures import Figure
 from peers import JAVA_OPTIONS, Peers, places
@@ -48,7 +49,7 @@ SHOWN = ("get, 16 requests at a time: requests a second", "get, one at a time: r
          "the leader's process is killed: next write", "the leader is frozen: next write", "memory of a znode with 100 bytes")
 # The spread of a figure that is measured only once, such as memory.
 LONE_SPREAD = 0.05
-ROWS = {**figures.ALL, **crowds.ALL, **large.ALL, **keeper.ALL, **changes.ALL}
+ROWS = {**figures.ALL, **crowds.ALL, **large.ALL, **keeper.ALL, **changes.ALL, **writes.ALL}
 GROUPS = {"crowds": [*crowds.ALL, "million"], "clickhouse": [*keeper.ALL], "changes": [*changes.ALL],
           **{group: [name for name in crowds.ALL if name.startswith(f"{group}-")] for group in ("storm", "beside", "bystander", "alone", "thread")}}
 NAME_WIDTH = 90

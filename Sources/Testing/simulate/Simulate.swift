@@ -12,6 +12,7 @@ struct Simulate {
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
+               simulate --serve <FRAMES
         KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files, --repairs
         or --sickness
         """
@@ -32,6 +33,7 @@ struct Simulate {
         kinds: [], first: 1, seedCount: nil, seconds: 10, jobs: Campaign.coreCount)
 
     static func main() {
+        if CommandLine.arguments.last == "--serve" { return serve() }
         var program = Simulate()
         guard program.read(CommandLine.arguments.dropFirst()) else {
             print(usage)
@@ -175,5 +177,16 @@ struct Simulate {
     private func size(_ report: SimulationRun.Report) -> String {
         "\(report.faults.count) faults, \(report.operationCount) operations,"
             + " \(report.elapsed) us"
+    }
+}
+
+extension Simulate {
+    /// Lets three servers answer the client in the standard input, and prints the number of its successes.
+    private static func serve() {
+        var frames: [UInt8] = []
+        while let chunk = try? Descriptor.read(Descriptor.standardInput), !chunk.isEmpty {
+            frames += chunk
+        }
+        do { print(try QuietEnsemble().serve(frames)) } catch { print(error) }
     }
 }

@@ -15,7 +15,8 @@ package struct RunDigest: Sendable {
     /// Adds bytes and their count.
     mutating func add(_ bytes: some Sequence<UInt8>) {
         var count: Int64 = 0
-        for byte in bytes {
+        // A generic iterator would allocate for each byte.
+        for byte in Array(bytes) {
             value = (value ^ UInt64(byte)) &* 0x100_0000_01b3
             count += 1
         }
