@@ -11,18 +11,22 @@ final class LinkOutput {
     let channel: any Channel
     /// The socket, if no handler of the channel changes or delays the bytes.
     private let descriptor: CInt?
+    /// False on the election port: a login follows the greeting, and knows it as the first write.
+    private let collects: Bool
     private var collected = JuteWriter()
     /// Whether the channel may have bytes that the socket has not taken.
     private var isQueued = false
     private(set) var needsFlush = false
 
-    init(_ link: LinkID, _ channel: any Channel, isPlain: Bool) {
+    init(_ link: LinkID, _ channel: any Channel, _ port: PeerPort, isPlain: Bool) {
         self.link = link
         self.channel = channel
+        collects = port != .election
         descriptor = isPlain ? channel.descriptor : nil
     }
 
     func write(_ bytes: [UInt8]) {
+        guard collects else { return write(ByteBuffer(bytes: bytes)) }
         if collected.count > Self.collectedMax { queue(from: 0) }
         collected.writeBytes(bytes)
         needsFlush = true

@@ -168,8 +168,7 @@ final class PeerTransport {
         _ channel: any Channel, _ link: LinkID, _ port: PeerPort, _ origin: LinkOrigin,
         _ refusal: CertificateRefusal
     ) {
-        channels[link] = LinkOutput(
-            link, channel, isPlain: port != .election && security == nil && logins == nil)
+        channels[link] = LinkOutput(link, channel, port, isPlain: security == nil && logins == nil)
         let handler = LinkHandler(host: host, link: link, port: port) { [weak self] event in
             switch event {
             case .closed:
