@@ -72,10 +72,7 @@ def layer(program: pathlib.Path, epoch: int) -> bytes:
 
 
 def pack(program: pathlib.Path, name: str, epoch: int, packed: pathlib.Path) -> pathlib.Path:
-    """Writes the archive `packed`. An engine that loads it calls the image `name`, as in aviary:1.0.0, and aviary.
-
-    The same layer with Confluent's volumes is aviary:1.0.0-confluent, and aviary:confluent.
-    """
+    """Writes the archive `packed`. An engine that loads it calls the image `name`, as in aviary:1.0.0, and aviary."""
     files: dict[str, bytes] = {}
 
     def blob(kind: str, content: bytes) -> dict[str, object]:
@@ -89,29 +86,21 @@ def pack(program: pathlib.Path, name: str, epoch: int, packed: pathlib.Path) -> 
     root = layer(program, epoch)
     system = {"os": "linux", "architecture": package.DEBIAN_ARCHITECTURES[platform.machine()]}
     created = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(epoch))
+    config = blob("config.v1+json", encode({
+        **system, "created": created, "config": settings((DOCKER / "Dockerfile").read_text()),
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(root).hexdigest()}"]},
+        "history": [{"created": created, "created_by": "docker/assemble.sh"}],
+    }))
     layers = [blob("layer.v1.tar+gzip", gzip.compress(root, compresslevel=6, mtime=epoch))]
-    [layer_path] = files
-    usual, more = (settings((DOCKER / file).read_text()) for file in ("Dockerfile", "Dockerfile.confluent"))
-    assert isinstance(usual["Volumes"], dict) and isinstance(more["Volumes"], dict)
-    repository, _, version = name.partition(":")
-    variants = {(version, "latest"): usual, (f"{version}-confluent", "confluent"): usual | {"Volumes": usual["Volumes"] | more["Volumes"]}}
-    entries: list[object] = []
-    images: list[object] = []
-    for tags, variant in variants.items():
-        config = blob("config.v1+json", encode({
-            **system, "created": created, "config": variant,
-            "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(root).hexdigest()}"]},
-            "history": [{"created": created, "created_by": "docker/assemble.sh"}],
-        }))
-        images.append({"Config": list(files)[-1], "RepoTags": [f"{repository}:{tag}" for tag in tags], "Layers": [layer_path]})
-        manifest = blob("manifest.v1+json", encode({"schemaVersion": 2, "mediaType": MEDIA + "manifest.v1+json", "config": config, "layers": layers}))
-        for tag in tags:
-            names = {"io.containerd.image.name": f"docker.io/library/{repository}:{tag}", "org.opencontainers.image.ref.name": tag}
-            entries.append(manifest | {"platform": system, "annotations": names})
-    files["index.json"] = encode({"schemaVersion": 2, "mediaType": MEDIA + "index.v1+json", "manifests": entries})
+    config_path, layer_path = files
+    manifest = {"schemaVersion": 2, "mediaType": MEDIA + "manifest.v1+json", "config": config, "layers": layers}
+    names = {"io.containerd.image.name": f"docker.io/library/{name}", "org.opencontainers.image.ref.name": name.partition(":")[2]}
+    entry = blob("manifest.v1+json", encode(manifest)) | {"platform": system, "annotations": names}
+    latest = {"io.containerd.image.name": f"docker.io/library/{name.partition(':')[0]}:latest", "org.opencontainers.image.ref.name": "latest"}
+    files["index.json"] = encode({"schemaVersion": 2, "mediaType": MEDIA + "index.v1+json", "manifests": [entry, entry | {"annotations": latest}]})
     files["oci-layout"] = encode({"imageLayoutVersion": "1.0.0"})
     # Docker without containerd's image store reads only this list.
-    files["manifest.json"] = encode(images)
+    files["manifest.json"] = encode([{"Config": config_path, "RepoTags": [name, name.partition(":")[0] + ":latest"], "Layers": [layer_path]}])
     with tarfile.open(packed, "w", format=tarfile.USTAR_FORMAT) as archive:
         for path in ("blobs", "blobs/sha256", *files):
             member = tarfile.TarInfo(path)

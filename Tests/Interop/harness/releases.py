@@ -70,7 +70,7 @@ def packer(name):
 def stand_in(folder):
     """Fills a folder like that of the tarball. Its program starts the binary under test, so packing it takes no time."""
     documents = [f"share/doc/aviary/{name}" for name in ("sbom.spdx.json", "Package.resolved", "licences/aviary")]
-    for name in ("bin/aviary", "share/man/man1/aviary.1", *documents, *packer("package").COMPLETIONS.values()):
+    for name in ("bin/aviary", "share/aviary/bin/zkServer.sh", "share/man/man1/aviary.1", *documents, *packer("package").COMPLETIONS.values()):
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(name)
     (folder / "bin/aviary").write_text(f'#!/bin/sh\nexec "{places.aviary_binary()}" "$@"\n')

@@ -534,7 +534,8 @@ def test_commands_see_a_compose_ensemble_from_the_host_and_from_inside(project, 
     assert "3 serving" in host.do("status", ",".join(addresses))
     host.do("doctor", ",".join(addresses))
     assert "quorum unknown" in host.do("status", addresses[0], code=69)
-    assert "recover" not in host.do("doctor", addresses[0], code=1)
+    shown = host.do("doctor", addresses[0])
+    assert "has not checked servers 2, 3" in shown and "recover" not in shown
     assert not json.loads(containers[0].exec("aviary", "top", "--by", "client", "--once", "--json"))["silent"]
 
 

@@ -53,7 +53,7 @@ def test_the_rpm_has_the_files_of_the_tarball_and_no_scripts(tmp_path):
     query = ("rpm", "--dbpath", tmp_path / "database", "--query", "--package", rpm)
     wanted = {f"/usr/{each.relative_to(folder)}" for each in folder.rglob("*") if each.is_file()}
     folders = {f"/usr/{each.relative_to(folder)}" for each in (folder / "share/doc").rglob("*") if each.is_dir()}
-    assert {each.removesuffix(".gz") for each in output(*query, "--list").split()} == wanted | folders
+    assert {each.removesuffix(".gz") for each in output(*query, "--list").split()} == wanted | folders | {"/usr/share/aviary", "/usr/share/aviary/bin"}
     assert output(*query, "--scripts") == ""
 
 

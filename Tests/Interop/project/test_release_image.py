@@ -72,7 +72,7 @@ def loaded(engine, release):
     """The name of the released image after 'docker load'. An image that had the name before gets it back."""
     [archive] = release.glob("*.oci.tar")
     name = f"aviary:{archive.name.split('-')[1]}"
-    before = {each: engine("images", "-q", each) for each in (name, "aviary:latest", f"{name}-confluent", "aviary:confluent")}
+    before = {each: engine("images", "-q", each) for each in (name, "aviary:latest")}
     shown = engine("load", "-i", str(archive))
     assert all(f"Loaded image: {each}" in shown for each in before)
     yield name
@@ -88,7 +88,6 @@ def test_docker_runs_the_archive_with_the_settings_of_the_dockerfile(engine, loa
         return {key: value for key, value in json.loads(engine("image", "inspect", image))[0]["Config"].items() if key != "ArgsEscaped"}
 
     assert settings(loaded) == settings(engine.image)
-    assert "/var/lib/zookeeper/log" in settings(f"{loaded}-confluent")["Volumes"]
     server = engine.run(loaded).wait_ready()
     assert "zookeeper" in server.exec("zkCli.sh", "ls", "/")
     assert "Redistribution" in server.exec("cat", NOTICE)
