@@ -21,7 +21,7 @@ def test_log_shows_the_last_packets_of_a_link_when_it_ends(make_ensemble, under_
     sent = r"Last packets to server 1, in ms ago: \w+ \d+(, \w+ \d+){2}$"
     eventually(lambda: re.search(sent, ensemble[3].log, re.M), 20, "the log line about packets to server 1")
     received = re.search(r"Last packets from server 1, in ms ago: (.*)", ensemble[3].log)[1]
-    assert set(re.findall(r"[A-Z]+", received)) <= {"ACK", "PING", "REQUEST"}
+    assert set(re.findall(r"[A-Z]+", received)) <= {"ACK", "PING", "REQUEST", "MEMORY"}
     assert "Last packets to server 2" not in ensemble[3].log
     ensemble[3].kill()
     eventually(lambda: "timestamps for messages" in ensemble[2].log, 20, "the log line of Apache ZooKeeper")

@@ -65,10 +65,13 @@ extension QuorumPacket.Kind {
         "OBSERVERINFO", "LEADERINFO", "ACKEPOCH", "INFORMANDACTIVATE",
     ]
 
-    /// The name of the packet in Apache ZooKeeper.
+    private static let ownNames = [delay: "DELAY", resignation: "RESIGNATION", memory: "MEMORY"]
+
+    /// The name of the packet, as in Apache ZooKeeper if that has it.
     var name: String {
         let index = Int(rawValue) - 1
-        return Self.names.indices.contains(index) ? Self.names[index] : "UNKNOWN"
+        return Self.names.indices.contains(index)
+            ? Self.names[index] : Self.ownNames[self] ?? "UNKNOWN"
     }
 }
 
