@@ -99,7 +99,14 @@ private struct ConfigurationReader {
         let cleared = ServerEnvironment.optionNames.map { $0 + "=" }
         var environment = ServerEnvironment(entries: cleared + ProcessEnvironment.entries)
         for file in ServerEnvironment.scripts(in: Files.absolute(folder)) {
-            guard let script = try? text(of: file) else { continue }
+            guard let script = try? text(of: file) else {
+                if let status = FileStatus(file), status.kind != .directory {
+                    let note =
+                        "\(file) cannot be read, and may set logins or TLS. Add such settings to the spec, under config"
+                    notes.append(Message(note))
+                }
+                continue
+            }
             for problem in environment.source(script, file: file) where problem.severity == .error {
                 let note =
                     "\(file) needs a shell from line \(problem.line ?? 1) on, and may set logins or TLS "

@@ -61,6 +61,14 @@ def test_the_output_and_the_exit_codes_are_those_of_apache(tmp_path, kind):
     assert typed("bin/zkServer.sh status")[0] == 1
 
 
+def test_stop_fails_if_it_cannot_read_the_script_that_may_name_the_pid_file(tmp_path):
+    """Not even root can read a link to itself."""
+    typed = Folder(tmp_path, "package")
+    (typed.path / "conf/zookeeper-env.sh").symlink_to("zookeeper-env.sh")
+    code, said = typed("bin/zkServer.sh stop 2>&1")
+    assert code == 1 and "zookeeper-env.sh" in said and "no zookeeper to stop" not in said
+
+
 def test_a_stale_pid_file_stops_no_other_program_and_a_typo_fails_the_start(tmp_path):
     typed = Folder(tmp_path, "package")
     (typed.path / "conf/zookeeper-env.sh").write_text(f"ZOOPIDFILE={tmp_path}/pid\n")

@@ -75,7 +75,8 @@ struct HostScript {
         for file in ServerEnvironment.scripts(
             in: absolute[..<(absolute.lastIndex(of: "/") ?? absolute.endIndex)])
         {
-            if let script = try? LauncherFile.text(file) {
+            // A script that cannot be read may name another pid file.
+            if FileStatus(file)?.kind != .directory, let script = try LauncherFile.text(file) {
                 _ = environment.source(script, file: file)
             }
         }
