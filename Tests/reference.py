@@ -109,7 +109,7 @@ def keys() -> Iterator[str]:
     for topic in dict.fromkeys(key["topic"] for key in known["keys"]):
         yield f"### {topic}"
         yield table(["key", "values", "default", "live", "meaning"],
-                    sorted([f"`{key['name']}`", range_of(key), key["default"] or "", "yes" * key["live"], key["meaning"]]
+                    sorted([f"`{key['name']}`", range_of(key), key["default"] or "not set", "yes" * key["live"], key["meaning"]]
                            for key in known["keys"] if key["topic"] == topic))
     # The parser looks at these lists only for keys that it does not read.
     read = {key["name"] for key in known["keys"]}
@@ -140,8 +140,8 @@ def is_conditional(metric: str) -> bool:
     return any(fnmatch.fnmatchcase(metric, name) for name in names)
 
 
-def scrape() -> list[dict[str, str]]:
-    """Starts three servers, and returns the type of each metric for each of them."""
+def scrape() -> list[dict[str, tuple[str, str]]]:
+    """Starts three servers, and returns the type and the help of each metric for each of them."""
     ports = [places.free_port() for _ in range(3)]
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
         json.dump({"servers": [{"id": number, "ports": {"metrics": port}} for number, port in enumerate(ports, 1)]}, file)
@@ -151,13 +151,23 @@ def scrape() -> list[dict[str, str]]:
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE) as servers:
             assert servers.stdout and servers.stdout.readline(), "the servers did not start"
             texts = [urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30).read().decode() for port in ports]
-    return [dict(re.findall(r"^# TYPE (\S+) (\S+)", text, re.MULTILINE)) for text in texts]
+    return [{name: (kind, meaning) for name, meaning, kind in re.findall(r"^# HELP (\S+) (.*)\n# TYPE \1 (\S+)", text, re.MULTILINE)} for text in texts]
 
 
 def metrics() -> Iterator[str]:
-    follower, _, leader = sorted(scrape(), key=lambda types: "leader_uptime" in types)
-    yield table(["name", "type", "only on"], ([f"`{name}`", kind, "the leader" * (name not in follower) + "followers" * (name not in leader)]
-                                              for name, kind in sorted((follower | leader).items()) if not is_conditional(name)))
+    follower, _, leader = sorted(scrape(), key=lambda found: "leader_uptime" in found)
+    rows, unmeasured = [], []
+    for name, (kind, meaning) in sorted((follower | leader).items()):
+        if meaning == "Always 0":
+            unmeasured.append(name)
+        elif not is_conditional(name):
+            parts = re.fullmatch(r"(.*) \((.*)\)", meaning)
+            assert parts, f"MetricHelp.swift needs the meaning and the unit of {name}"
+            rows.append([f"`{name}`", kind, parts[2], parts[1] + ". Only on the leader" * (name not in follower)])
+    yield table(["name", "type", "unit", "meaning"], rows)
+    yield "### Always 0"
+    yield "The server does not measure these. Most describe queues and caches of the Java server. They exist so that dashboards load; do not alert on them."
+    yield "\n".join(f"- `{name}`" for name in unmeasured)
 
 
 def value_rows(text: str) -> Iterator[list[str]]:

@@ -130,17 +130,17 @@ struct MetricsTests {
         ])
         #expect(
             text == """
-                # HELP znode_count znode_count
+                # HELP znode_count All znodes (znodes)
                 # TYPE znode_count gauge
                 znode_count 5.0
-                # HELP avg_latency avg_latency
+                # HELP avg_latency The average time of a request, since the start or srst (ms)
                 # TYPE avg_latency gauge
                 avg_latency 0.5
                 # HELP read_per_namespace read_per_namespace
                 # TYPE read_per_namespace gauge
                 read_per_namespace{key="a\\"\\\\\\n"} 1.0
                 read_per_namespace{key="b"} 2.0
-                # HELP readlatency readlatency
+                # HELP readlatency The time from the arrival of a read to its answer (ms)
                 # TYPE readlatency summary
                 readlatency{quantile="0.5"} 7.0
                 readlatency{quantile="0.9"} 7.0

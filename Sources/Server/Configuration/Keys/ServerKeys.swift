@@ -90,7 +90,9 @@ extension ConfigurationKey {
         .number("txnLogSizeLimitInKb", \.logFileSizeMax, .kilobytes, .java) { max(-1, $0 << 10) }
             .means("The size at which a new log file begins. 0 or -1 is no limit."),
         .number("preAllocSize", \.preallocationSize, 0...4_194_304) { $0 << 10 }
-            .means("The KiB by which a log file grows in advance.", default: "65536"),
+            .means(
+                "The most KiB by which a log file grows in advance; more than 4096 counts as 4096.",
+                default: "65536"),
         .number("fsync.warningthresholdms", \.slowSyncMilliseconds, .fromZero, .java, .bare)
             .means("The time after which a sync of the log counts as slow."),
     ]
@@ -174,7 +176,9 @@ extension ConfigurationKey {
         }
         .means("The election algorithm. There is only one.", default: "3"),
         .custom("peerType", \.isObserver, "participant or observer", .file) { $0.readPeerType($1) }
-            .means("This server's role. If its member line differs, that line decides."),
+            .means(
+                "This server's role. If its member line differs, that line decides.",
+                default: "as its member line"),
         .custom("snapshotSizeFactor", \.snapshotSizeFactor, "up to 1") {
             $0.readSnapshotSizeFactor($1)
         }
@@ -192,7 +196,9 @@ extension ConfigurationKey {
         .optionalText("clientPortAddress", \.clientPortAddress, .file)
             .means("The address of the client port.", default: "all addresses"),
         .optional("clientPort", \.clientPort, .ports, .file)
-            .means("The port for clients, unless the member line names it."),
+            .means(
+                "The port for clients, unless the member line names it.",
+                default: "2181, unless there is a port for TLS"),
         .number("clientPortListenBacklog", \.listenBacklog, .fromMinusOne, .file)
             .means("The backlog of the client port. With -1, the server chooses."),
         .number("minSessionTimeout", \.sessionTimeoutMin, .fromMinusOne, .file, .live)

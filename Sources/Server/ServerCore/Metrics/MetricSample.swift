@@ -81,12 +81,17 @@ package enum PrometheusText {
         for sample in samples {
             guard let type = type(of: sample.value) else { continue }
             if last != sample.name {
-                text += "# HELP \(sample.name) \(sample.name)\n# TYPE \(sample.name) \(type)\n"
+                text += header(sample.name, type: type)
                 last = sample.name
             }
             write(sample, to: &text)
         }
         return text
+    }
+
+    /// Returns the two comments that stand before the values of a metric.
+    package static func header(_ name: String, type: String) -> String {
+        "# HELP \(name) \(MetricHelp.text(of: name))\n# TYPE \(name) \(type)\n"
     }
 
     private static func type(of value: MetricValue) -> String? {

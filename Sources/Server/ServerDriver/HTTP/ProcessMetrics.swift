@@ -1,3 +1,4 @@
+import ServerCore
 import Storage
 import SystemCalls
 
@@ -11,7 +12,7 @@ enum ProcessMetrics {
         var lines: [String] = []
         func add(_ name: String, _ type: String, _ value: String, labels: String = "") {
             lines.append(
-                "# HELP \(name) \(name)\n# TYPE \(name) \(type)\n\(name)\(labels) \(value)\n")
+                PrometheusText.header(name, type: type) + "\(name)\(labels) \(value)\n")
         }
         add("process_cpu_seconds_total", "counter", seconds(OwnProcess.processorMicroseconds))
         for figure in ServerProcess.figures() {
