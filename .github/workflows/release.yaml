@@ -24,6 +24,9 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: ./.github/actions/prepare
+      # The job `test` covers x86-64, and only emulates arm64.
+      - if: runner.arch == 'ARM64'
+        run: make test
       - run: make release
       - uses: actions/upload-artifact@v6
         with:

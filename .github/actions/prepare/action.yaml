@@ -6,6 +6,6 @@ runs:
     - shell: sh
       run: |
         apt-get update -qq
-        apt-get install -qq -y --no-install-recommends make python3 zstd
+        apt-get install -qq -y --no-install-recommends make python3 python3-venv zstd
         git config --system --add safe.directory "$GITHUB_WORKSPACE"
         git config --system --add safe.directory "$GITHUB_WORKSPACE/.git"

@@ -7,20 +7,20 @@ import subprocess
 
 from . import places
 
-COMMIT = "8b7186578f47b483a96aad3e099b0b2835fa1bc1"
+COMMIT = "1ce95e3fd1705dcf52faf1a4900cc3840337fc4c"
 FOLDER = places.TOOLS / "previous" / COMMIT[:8]
 FILES = FOLDER / "files"
 CHART = FILES / "helm" / "aviary"
 BINARY = pathlib.Path(os.environ.get("AVIARY_RELEASED_BIN") or FOLDER / "aviary").resolve()
 
 
-def export(folder: pathlib.Path, *paths: str) -> None:
+def export(folder: pathlib.Path, *paths: str, commit: str = COMMIT) -> None:
     """Writes files of the release into a folder, once. The folder appears when it is complete."""
     if folder.exists():
         return
-    archive = subprocess.run(["git", "-C", places.ROOT, "archive", COMMIT, *paths], capture_output=True)
+    archive = subprocess.run(["git", "-C", places.ROOT, "archive", commit, *paths], capture_output=True)
     if archive.returncode:
-        raise RuntimeError(f"git cannot export the last release, {COMMIT}: {archive.stderr.decode().strip()}\n"
+        raise RuntimeError(f"git cannot export the release {commit}: {archive.stderr.decode().strip()}\n"
                            "The tests need a clone with its history. In a shallow clone, type `git fetch --unshallow`.")
     partial = folder.with_suffix(".partial")
     partial.mkdir(exist_ok=True)

@@ -142,7 +142,7 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
     writer.check()
 
 
-def test_last_helm_release_leaves_the_default_account(old_image: None, cluster: Namespace) -> None:
+def test_the_chart_of_0_1_leaves_the_default_account(old_image: None, cluster: Namespace, tmp_path: pathlib.Path) -> None:
     def default_reads_password() -> bool:
         answer = cluster.kubectl("auth", "can-i", "get", f"secret/{cluster.name}-operator",
                                  f"--as=system:serviceaccount:{cluster.namespace}:default", check=False)
@@ -155,7 +155,8 @@ def test_last_helm_release_leaves_the_default_account(old_image: None, cluster: 
     manual = (places.ROOT / "Documentation/Reference/VERSIONS.md").read_text().split("### Pods with the account `default`")[1]
     bind, upgrade, wait, unbind = re.findall(r"```text\n(.*?)```", manual, re.DOTALL)[0].splitlines()
     values = {"replicaCount": 1, "serviceAccount": {"create": False}}
-    cluster.helm(values | {"image": {"tag": "old"}}, previous.CHART)
+    previous.export(tmp_path / "first", "helm", commit="8b718657")
+    cluster.helm(values | {"image": {"tag": "old"}}, tmp_path / "first/helm/aviary")
     cluster.wait_members(1)
     require_program(cluster, previous.BINARY, cluster.pod(0))
     cluster.aviary(0, "cli", "create", "/precious", "kept")

@@ -140,6 +140,9 @@ def test_a_new_machine_adopts_hosts_that_have_no_record(machines, launcher, avia
     aviary.do("up", spec, "--detach")
     aviary.do("cli", "create", "/kept", "1")
     aviary.switch_off()
+    # Release 0.1 has written none.
+    for number in (1, 2, 3):
+        shutil.rmtree(machines.state(number) / "orders/record")
     try:
         for words in (["attach", spec, "--without-key"], ["apply"], ["replace", 1]):
             second.do(*words)
@@ -149,8 +152,6 @@ def test_a_new_machine_adopts_hosts_that_have_no_record(machines, launcher, avia
 
 
 def test_two_releases_share_one_record(machines, launcher, aviary, tmp_path):
-    if "attach" not in aviary.do("--help"):
-        pytest.skip("this release has no record; AVIARY_RELEASED_BIN can name a later one")
     spec, new = write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), Launcher(tmp_path / "new")
     spec.write_text(spec.read_text() + f"tls: auto\nbackup: {tmp_path}/backup\n")
     record = machines.state(1) / "orders/record/record.json"
@@ -176,8 +177,6 @@ def test_two_releases_share_one_record(machines, launcher, aviary, tmp_path):
 
 @pytest.mark.parametrize("is_off", [False, True])
 def test_the_acls_of_the_last_release_are_undone(is_off, aviary, tmp_path, kazoo):
-    if "applications" not in aviary.do("schema"):
-        pytest.skip("this release has no applications; AVIARY_RELEASED_BIN can name a later one")
     spec, new, keys = tmp_path / "orders.yaml", Launcher(tmp_path), "servers: 3\ntls: auto\nsupervise: false\n"
     spec.write_text(keys + "applications: {shop: {path: /teams/shop}}")
     aviary.do("up", spec, "--detach")

@@ -107,7 +107,7 @@ struct RollCommand: AsyncParsableCommand {
         let version = Command.run(program + ["--version"], seconds: 600).output.prefix {
             !$0.isNewline
         }
-        guard version != AviaryVersion.number, ["0.1.", "0.2."].contains(where: version.hasPrefix)
+        guard ["0.1.", "0.2."].contains(where: version.hasPrefix)
         else { return }
         throw LauncherError(
             "release \(String(version)) would shut out applications with a list of paths or with reads. Nothing was changed. "
