@@ -73,7 +73,7 @@ quick: libraries ## build without optimization, in a third of the time: .build/q
 up: $(if $(wildcard $(AVIARY)),build,quick) ## start three servers until Ctrl-C, from the quick build unless 'make build' has run
 	$(if $(filter build,$^),$(AVIARY),.build/quick/debug/aviary) up
 
-pictures: build ## the README's output of 'aviary up' and its picture of the console, from a running ensemble
+pictures: build ## the README's terminal session and its picture of the console, from a running ensemble
 	Tests/Interop/setup.sh
 	.build-interop/venv/bin/python Tests/pictures.py
 

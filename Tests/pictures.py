@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Makes the pictures of the README from a running ensemble: 'make pictures'.
 
-It writes the output of 'aviary up' into README.md, and a screenshot of the console into Documentation/Pictures. The usual ports must
+It writes the output of its first commands into README.md, and a screenshot of the console into Documentation/Pictures. The usual ports must
 be free. AVIARY_BIN names another program than the release.
 """
 from __future__ import annotations
@@ -9,7 +9,6 @@ from __future__ import annotations
 import math
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
@@ -18,12 +17,10 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent / "Interop"))
 
-from harness import browser, places  # noqa: E402
+from harness import browser, places, transcript  # noqa: E402
 from kazoo.client import KazooClient  # noqa: E402
 
-README = places.ROOT / "README.md"
 PICTURE = places.ROOT / "Documentation/Pictures/console.png"
-OUTPUT = re.compile(r"(?<=<!-- make pictures writes this -->\n```text\n).*?(?=```)", re.DOTALL)
 # The graphs of the console show about this much.
 SECONDS = 60
 
@@ -68,14 +65,18 @@ def photograph() -> None:
 def main() -> None:
     with tempfile.TemporaryDirectory() as home:
         os.environ["AVIARY_HOME"] = home
-        shown = aviary("up", "--detach")
+        try:
+            shown = transcript.typed(dict(os.environ))
+        finally:
+            aviary("down", "--purge")
+        aviary("up", "--detach")
         try:
             if "localhost:2181,localhost:2182,localhost:2183" not in shown:
                 sys.exit("pictures.py: another program has one of the ports 2181 to 2183. Stop it first")
             photograph()
         finally:
             aviary("down", "--purge")
-    README.write_text(OUTPUT.sub(lambda _: shown, README.read_text(), count=1))
+    transcript.README.write_text(transcript.BLOCK.sub(lambda _: shown, transcript.README.read_text()))
 
 
 if __name__ == "__main__":

@@ -113,6 +113,7 @@ another machine. Throughput is in the rows with "requests a second".
   Before each load is measured, it runs until {figures.STEADY_ROUNDS} rounds in a row have improved neither the rate nor the processor time
   by {figures.BETTER - 1:.0%}. The figures of starts and failovers come from servers without load.
 - 16 connections make the **load**, except for one client and for sessions. Each keeps 16 requests or one under way.
+  All writers use the leader.
 - The load generator shares the processors with the servers. Both kinds of server use more threads on more cores, which
   was not measured. [MEASUREMENTS.md](MEASUREMENTS.md) has an estimate, and all other figures.
 - **floor** is a small program in C that does only what the machine must do for such a request: `bench/floor.c`.

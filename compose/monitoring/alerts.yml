@@ -1,4 +1,4 @@
-# Documentation/OPERATING.md says why each alert matters and what to do.
+# Documentation/Reference/OPERATING.md says why each alert matters and what to do.
 groups:
   - name: zookeeper
     rules:

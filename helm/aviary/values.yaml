@@ -164,7 +164,7 @@ auth:
     serverPasswords: ""
 
 # The applications by name, as in {solr: {path: /solr, quota: {znodes: 100000}}}. Each owns its subtree, and no other client is served.
-# With tls.auto, each finds its certificate in the Secret NAME-app-APPLICATION. `off`, or no value, serves every client again.
+# With tls.auto, each finds its certificate in the Secret NAME-app-APPLICATION. To serve every client again, write `off`.
 applications: null
 
 tls:

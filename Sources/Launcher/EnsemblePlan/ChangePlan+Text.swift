@@ -56,7 +56,7 @@ extension ChangePlan {
             + " and more with session timeouts below 10 s."
     }
 
-    /// Returns the plan as JSON; Documentation/CHANGE.md lists the fields.
+    /// Returns the plan as JSON; Documentation/Reference/CHANGE.md lists the fields.
     package func json(ensemble: String) -> JSONValue {
         let steps = entries.map { entry in
             JSONValue.fields([

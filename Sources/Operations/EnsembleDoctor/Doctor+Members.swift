@@ -110,7 +110,8 @@ extension Doctor {
                     "quorum-unknown", .error,
                     "too few servers can be asked from here; other clients may get answers",
                     remedy: command(.status)
-                        ++ "   # after you have corrected that. For lost servers, see EMERGENCY.md")
+                        ++ "   # after you have corrected that. For lost servers, see Guides/EMERGENCY.md"
+                )
             )
         } else if isAnySupposedToRun || isDataOfMajorityLost, margin.mayFail == nil {
             findings.append(

@@ -75,7 +75,8 @@ extension Doctor {
         switch kind {
         case .pod:
             return byHand("read the events: kubectl events --for statefulset/\(facts.ensemble)")
-        case .history: return byHand("restart that client. If data is missing, see EMERGENCY.md")
+        case .history:
+            return byHand("restart that client. If data is missing, see Guides/EMERGENCY.md")
         case .health: return byHand("check that machine: its disk, its network and its load")
         case .clients: return byHand("give the application a new certificate, and restart it")
         case .applications:
@@ -140,7 +141,8 @@ extension Doctor {
                     remedy: facts.servers.contains { $0.mode == nil }
                         ? bringBack
                         : byHand(
-                            "choose the right tree: see \"A tree that differs\" in EMERGENCY.md"))
+                            "choose the right tree: see \"A tree that differs\" in Guides/EMERGENCY.md"
+                        ))
             ]
         }
         let odd = facts.treeGroups.dropFirst().flatMap { $0 }.sorted()

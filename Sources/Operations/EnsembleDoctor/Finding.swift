@@ -65,7 +65,7 @@ package struct Finding: Equatable, Sendable {
             && [.start, .restart, .replace].contains(remedy.remedies.first?.subcommand)
     }
 
-    /// The finding as JSON; Documentation/LAUNCHER.md lists the fields.
+    /// The finding as JSON; Documentation/Reference/LAUNCHER.md lists the fields.
     package var json: JSONValue {
         .fields([
             "code": .string(code), "severity": .string(severity.rawValue),

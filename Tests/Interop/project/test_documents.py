@@ -20,7 +20,7 @@ import sys
 
 import pytest
 
-from harness import places, releases, workflow
+from harness import places, releases, transcript, workflow
 
 sys.path.insert(0, str(places.ROOT / "Tests"))
 import reference  # noqa: E402
@@ -118,15 +118,15 @@ def test_commands_do_what_the_page_says(page, reader, tmp_path):
         assert is_like(text, lines), f"{page.name}, line {line} prints:\n{text}"
 
 
-def test_the_readme_shows_what_aviary_up_prints(aviary):
-    """Numbers and roles differ from run to run. `make pictures` writes the text again."""
+def test_the_readme_shows_what_its_first_commands_print(reader):
+    """Numbers and roles differ from run to run, and a busy machine adds remarks. `make pictures` writes the text again."""
     def form(text):
-        return [re.sub(r"[\d.]+|leader|follower", "*", line).split() for line in text.splitlines()]
-    [shown] = re.findall(r"make pictures writes this -->\n```text\n(.*?)```", PAGES[0].read_text(), re.DOTALL)
-    code, out, err = aviary("up", "--detach")
+        return [" ".join(re.sub(r"\d[\d.,]*( m?s\b)?", "*", re.split(r" \(| writes? succeeded", line)[0]).split()) for line in text.splitlines()]
+    printed = transcript.typed(reader[1])
     # A busy machine may not have opened the console yet.
-    ours, theirs = ([line for line in form(text) if line and line[0] not in ("Console:", "*")] for text in (out, shown))
-    assert code == 0 and ours == theirs, out + err
+    wanted = [line for line in form(transcript.shown()) if line and not line.startswith(("Console:", "*"))]
+    assert any(line.startswith("Done") for line in wanted)
+    assert not [line for line in wanted if not any(each.startswith(line) for each in form(printed))], printed
 
 
 JUNIT_TEST = """
@@ -264,9 +264,27 @@ def test_metrics_that_need_a_condition_are_described():
     """Three new servers do not show them, so their names come from the sources. An interpolation counts as `*`."""
     sources = "".join(file.read_text() for file in (places.ROOT / "Sources/Server").rglob("*.swift"))
     names = {re.sub(r"\\\(.*?\)", "*", name) for name in re.findall(r'MetricSample\(\s*"([^"]+)"', sources)}
-    listed = re.findall(r"^\| `(\w+)`", (reference.FOLDER / "METRICS.md").read_text(), re.MULTILINE)
+    listed = re.findall(r"^[|-] `(\w+)`", (reference.FOLDER / "METRICS.md").read_text(), re.MULTILINE)
     assert "root_open" in names
     assert not [name for name in names if not reference.is_conditional(name) and not fnmatch.filter(listed, name)]
+
+
+def test_the_manual_knows_which_metrics_stay_0():
+    def case(name):
+        return re.sub("_(.)", lambda found: found[1].upper(), name)
+    files = {file.name: file.read_text() for file in (places.ROOT / "Sources/Server").rglob("*.swift")}
+    declared = set(re.findall(r"\w+", files.pop("MetricNames.swift")))
+    used = set(re.findall(r"[ (]\.(\w+)", "".join(files.values())))
+    listed = re.findall(r"^([|-]) `(\w+)`", (reference.FOLDER / "METRICS.md").read_text(), re.MULTILINE)
+    assert ("-", "jvm_pause_time_ms") in listed
+    assert not [name for mark, name in listed if case(name) in declared and (mark == "|") != (case(name) in used)]
+
+
+def test_the_program_names_real_pages():
+    """The short pages at the top of the manual only serve the messages of earlier releases."""
+    files = [file for folder in ("Sources", "compose", "helm", "conf") for file in (places.ROOT / folder).rglob("*") if file.is_file()]
+    named = {name.removeprefix("Documentation/") for file in files for name in re.findall(r"[\w/-]*[A-Z]\.md", file.read_text(errors="replace"))}
+    assert named and named <= {str(page.relative_to(MANUAL)) for page in MANUAL.glob("*/*.md")}
 
 
 def test_each_key_of_our_own_has_a_meaning():

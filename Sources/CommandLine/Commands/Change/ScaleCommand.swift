@@ -56,7 +56,8 @@ struct ScaleCommand: AsyncParsableCommand {
             first.host.hasSuffix("1")
         else {
             throw LauncherError(
-                "only containers as those of compose/growing.yaml can be scaled: see CONTAINER.md")
+                "only containers as those of compose/growing.yaml can be scaled: see Guides/CONTAINER.md"
+            )
         }
         if !options.acceptOutage { try checkStaying(of: present) }
         var wanted = present

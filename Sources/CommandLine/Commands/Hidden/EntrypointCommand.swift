@@ -16,7 +16,7 @@ struct EntrypointCommand: AsyncParsableCommand {
 
             Without arguments it makes a zoo.cfg from environment variables and runs the server in \
             the foreground. It knows the variables of the official ZooKeeper image and of other \
-            images. Documentation/CONTAINER.md lists them.
+            images. Documentation/Reference/CONTAINER.md lists them.
             """, shouldDisplay: false)
 
     @Argument(parsing: .captureForPassthrough, help: "The command to start. Default: a server.")

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Messages
 
-/// The exit codes of the program; Documentation/LAUNCHER.md lists them.
+/// The exit codes of the program; Documentation/Reference/LAUNCHER.md lists them.
 enum ExitStatus: Int32 {
     case done = 0
     case failed = 1

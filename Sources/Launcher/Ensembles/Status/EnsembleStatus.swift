@@ -179,7 +179,7 @@ package struct EnsembleStatus: Sendable {
         }
     }
 
-    /// Returns the status as JSON; Documentation/LAUNCHER.md lists the fields.
+    /// Returns the status as JSON; Documentation/Reference/LAUNCHER.md lists the fields.
     package func json(since earlier: EnsembleStatus? = nil) -> JSONValue {
         let shares = processorShares(since: earlier)
         let rates = earlier.map(requestRates)

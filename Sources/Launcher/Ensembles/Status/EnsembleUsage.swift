@@ -79,7 +79,7 @@ package struct EnsembleUsage: Sendable {
         return found
     }
 
-    /// The report as JSON; Documentation/LAUNCHER.md lists the fields.
+    /// The report as JSON; Documentation/Reference/LAUNCHER.md lists the fields.
     package var json: JSONValue {
         .fields([
             "ensemble": .string(name), "by": .string(view.rawValue),

@@ -129,7 +129,7 @@ struct ServerReplacement: Equatable {
         notes = [
             "Install aviary there first. Write into the first line which user runs the old server, and "
                 + "the zoo.cfg and the -D options of its Java command. Make sure that nothing but "
-                + "\(name) starts the old server. Without that unit, FROM-ZOOKEEPER.md says what to type.",
+                + "\(name) starts the old server. Without that unit, Reference/TAKEOVER.md says what to type.",
             bound,
         ]
         let unit = ServerUnit(service: [

@@ -27,7 +27,7 @@ package struct Usage: Equatable, Sendable {
 
     /// The use in a second that fills a server.
     ///
-    /// Each is near what one server does with two processors (SPEED.md). A notification counts with
+    /// Each is near what one server does with two processors (Reference/SPEED.md). A notification counts with
     /// the read that follows it.
     private static let full = Usage([500_000, 1e9], [1e9, 1], [40_000, 3000])
 
