@@ -1,4 +1,5 @@
 """Simulated hosts: network namespaces on one bridge. Each has its own address, a real sshd and its own /var/lib/aviary."""
+import itertools
 import os
 import pathlib
 import subprocess
@@ -7,6 +8,7 @@ from . import places
 from .waiting import eventually
 
 SSHD = places.DAEMONS / "usr/sbin/sshd"
+SERIALS = itertools.cycle(range(100))
 
 
 class NoHosts(Exception):
@@ -31,8 +33,10 @@ class Hosts:
         # sshd needs a user of its own, which only the hosts get.
         users = pathlib.Path("/etc/passwd").read_text()
         (self.folder / "passwd").write_text(users if "\nsshd:" in users else users + "sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n")
-        self.mark = f"av{os.getpid() % 100000}"
-        self.network = f"10.77.{os.getpid() % 250}"
+        # A test can make hosts of its own while those of its module exist.
+        serial = next(SERIALS)
+        self.mark = f"av{os.getpid() % 100000}x{serial}"
+        self.network = f"10.77.{(os.getpid() + serial) % 250}"
         self.key = self.folder / "key"
         self.all = {}
         self.processes = {}

@@ -17,8 +17,8 @@ from harness.waiting import eventually
 pytestmark = [pytest.mark.ours, pytest.mark.budget(400)]
 
 LOGIN = {"mechanism": "DIGEST-MD5", "username": "orders", "password": "secret"}
-# These connect to no server, or only to those of Apache ZooKeeper.
-OTHERS = {"attach", "server", "takeover", "schema", "completion", "man", "version"}
+# These connect to no server, or only to those that the launcher has not started.
+OTHERS = {"adopt", "attach", "server", "takeover", "schema", "completion", "man", "version"}
 
 
 def closed_spec(folder: pathlib.Path, tls: str = "auto", more: str = "") -> pathlib.Path:
