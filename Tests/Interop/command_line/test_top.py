@@ -97,8 +97,11 @@ def top(aviary: Aviary, by: str) -> list[dict]:
     return answer["rows"]
 
 
-def name_the_culprit(aviary: Aviary, overload: Culprit, servers: int, seed: int) -> None:
-    """Stages one overload among a hundred clients, and waits for the name of its client."""
+def name_the_culprit(aviary: Aviary, overload: Culprit, servers: int, seed: int, is_alone: bool = True) -> None:
+    """Stages one overload among a hundred clients, and waits for the name of its client.
+
+    Beside other tests, neither the load nor the overload is steady. So only a test that runs alone judges how fast and for how long.
+    """
     rng = random.Random(seed)
     code, out, err = aviary("up", "-n", str(servers), "--detach", "--json")
     assert code == 0, err
@@ -137,22 +140,23 @@ def name_the_culprit(aviary: Aviary, overload: Culprit, servers: int, seed: int)
         return row["key"] == address(culprit) and re.fullmatch(REQUESTS[overload], row["partner"] or "")
     with repeated(ordinary):
         # The others are at work, and what came before has faded.
-        eventually(lambda: len(top(aviary, "client")) >= CLIENTS - 1 and top(aviary, "client")[0]["share"] < 0.3, 40, "an even load")
+        if is_alone:
+            eventually(lambda: len(top(aviary, "client")) >= CLIENTS - 1 and top(aviary, "client")[0]["share"] < 0.3, 40, "an even load")
         with repeated(lambda: overload(clients[culprit], rng)):
             began = time.monotonic()
-            eventually(named, 5, f"the name of the client that {overload.__name__}")
+            eventually(named, 5 if is_alone else 60, f"the name of the client that {overload.__name__}")
             print(f"{overload.__name__}, {servers} servers, seed {seed}: named after {time.monotonic() - began:.1f} s")
-            assert all(named() for _ in range(5)), "another client took the first place"
+            assert not is_alone or all(named() for _ in range(5)), "another client took the first place"
             if overload is storms:
-                watch = top(aviary, "watch")[0]
-                assert (watch["key"], watch["partner"]) == ("/config", address(culprit))
+                eventually(lambda: [(row["key"], row["partner"]) for row in top(aviary, "watch")[:1]] == [("/config", address(culprit))],
+                           1 if is_alone else 60, "the watched path")
     for client in clients:
         client.abandon()
 
 
 @pytest.mark.parametrize("overload, servers", [(storms, 3), (lists, 1)], ids=["storms", "lists"])
 def test_the_client_that_causes_an_overload_is_named(aviary, overload, servers):
-    name_the_culprit(aviary, overload, servers, seed=0)
+    name_the_culprit(aviary, overload, servers, seed=0, is_alone=False)
 
 
 @pytest.mark.alone
