@@ -30,14 +30,14 @@ package struct DigestMD5Answer: Sendable {
             let escaped = value.flatMap { marks.contains($0) ? [UInt8(ascii: "\\"), $0] : [$0] }
             return Array("\(key)=\"".utf8) + escaped + Array("\",".utf8)
         }
+        var token = isUTF8 ? Array("charset=utf-8,".utf8) : []
+        token += quoted("username", name) + quoted("realm", Array(realm.utf8))
+        token += quoted("nonce", nonce) + "nc=00000001,".utf8
+        token += quoted("cnonce", cnonce) + quoted("digest-uri", Array(uri.utf8))
+        token += "maxbuf=65536,response=".utf8 + proof.ofClient
+        token += ",qop=auth,".utf8 + quoted("authzid", name).dropLast()
         self.proof = proof
-        self.token =
-            (isUTF8 ? Array("charset=utf-8,".utf8) : []) + quoted("username", name)
-            + quoted("realm", Array(realm.utf8)) + quoted("nonce", nonce)
-            + Array("nc=00000001,".utf8) + quoted("cnonce", cnonce)
-            + quoted("digest-uri", Array(uri.utf8))
-            + Array("maxbuf=65536,response=".utf8) + proof.ofClient + Array(",qop=auth,".utf8)
-            + quoted("authzid", name).dropLast()
+        self.token = token
     }
 
     /// Whether the server's last token proves that it knows the password.

@@ -20,16 +20,15 @@ package struct Doctor: Sendable {
         let known =
             doctor.examineTrees() + doctor.examineWarnings() + doctor.examineCertificates()
             + doctor.examineOpenPorts() + doctor.examineRoot()
-        let all =
-            facts.servers.flatMap { doctor.examine($0) } + doctor.ofReachable.compareServers()
-            + doctor.examineClocks() + doctor.examineMembers() + doctor.examineOperator()
-            + doctor.examineBackups() + doctor.examineRestore()
-            + facts.obstacles.map { text in
-                Finding(
-                    "cannot-start", .error, text,
-                    remedy: "\(run: .up, doctor.word(facts.specFile ?? ""))   # after you have "
-                        ++ "corrected that")
-            }
+        var all = facts.servers.flatMap { doctor.examine($0) } + doctor.ofReachable.compareServers()
+        all += doctor.examineClocks() + doctor.examineMembers() + doctor.examineOperator()
+        all += doctor.examineBackups() + doctor.examineRestore()
+        all += facts.obstacles.map { text in
+            Finding(
+                "cannot-start", .error, text,
+                remedy: "\(run: .up, doctor.word(facts.specFile ?? ""))   # after you have "
+                    ++ "corrected that")
+        }
         let isLost = doctor.isDataOfMajorityLost
         let findings = (isLost ? doctor.withoutEmptyStarts(all) : all) + known
         return findings.enumerated().sorted { left, right in

@@ -28,7 +28,7 @@ struct ConsoleDocument: Sendable {
 
     private static func replace(_ mark: String, by text: String, in page: String) -> String {
         guard let place = page.firstRange(of: mark) else { return page }
-        return page[..<place.lowerBound] + text + page[place.upperBound...]
+        return "\(page[..<place.lowerBound])\(text)\(page[place.upperBound...])"
     }
 
     private static func hash(_ text: String) -> String {

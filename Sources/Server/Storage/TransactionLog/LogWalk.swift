@@ -45,13 +45,13 @@ struct LogWalk: ~Copyable {
 
     private let fileSystem: any FileSystem
     private let purpose: Purpose
-    private var files: [DataFile]
+    private let files: [DataFile]
     private var index = 0
     /// The index of the last file with a record.
-    private var lastIndex = 0
+    private let lastIndex: Int
     private var reader: LogFileReader?
     private var last: Zxid?
-    private(set) var repairs: [LogRepair] = []
+    private(set) var repairs: [LogRepair]
 
     /// The file of the last record that `next` has returned.
     var file: DataFile { files[index] }
@@ -59,14 +59,18 @@ struct LogWalk: ~Copyable {
     init(
         _ files: [DataFile], in fileSystem: any FileSystem, purpose: Purpose
     ) throws(StorageError) {
+        let end = try Self.findEnd(of: files, in: fileSystem, purpose: purpose)
         self.fileSystem = fileSystem
-        self.files = files
         self.purpose = purpose
-        try findLastIndex()
+        (self.files, self.lastIndex, self.repairs) = end
     }
 
     /// Drops files from the end that a crash has interrupted while they were created.
-    private mutating func findLastIndex() throws(StorageError) {
+    private static func findEnd(
+        of files: [DataFile], in fileSystem: any FileSystem, purpose: Purpose
+    ) throws(StorageError) -> (files: [DataFile], lastIndex: Int, repairs: [LogRepair]) {
+        var files = files
+        var repairs: [LogRepair] = []
         var candidate = files.count - 1
         while candidate >= 0 {
             var reader = try LogFileReader(files[candidate], in: fileSystem)
@@ -85,7 +89,7 @@ struct LogWalk: ~Copyable {
             }
             candidate -= 1
         }
-        lastIndex = max(candidate, 0)
+        return (files, max(candidate, 0), repairs)
     }
 
     /// Returns the next record; nil at the end of the log.
