@@ -159,7 +159,7 @@ def ensemble(make_ensemble):
 
 
 @pytest.fixture
-def aviary(tmp_path):
+def aviary(tmp_path, request):
     """aviary(words…) runs the launcher and returns (exit status, stdout, stderr). Its ensembles are stopped after the test."""
     environment = dict(os.environ, AVIARY_HOME=str(tmp_path / "home"))
 
@@ -170,6 +170,9 @@ def aviary(tmp_path):
     run.environment = environment
     yield run
     home = tmp_path / "home"
+    if getattr(getattr(request.node, "report_call", None), "failed", False):
+        for log in sorted(home.glob("*/*/server.log")):
+            print(f"--- {log}", *log.read_text(errors="replace").splitlines()[-25:], sep="\n")
     for name in sorted(each.name for each in home.iterdir() if each.is_dir()) if home.exists() else []:
         run("down", "--purge", "--ensemble", name)
 

@@ -128,9 +128,12 @@ def name_the_culprit(aviary: Aviary, overload: Culprit, servers: int, seed: int,
     def ordinary() -> None:
         """Each of the others reads, and some write: about 500 requests in a second."""
         began = time.monotonic()
+        # All ask at once. In turns, a round on a busy machine comes near the session timeout, and these clients send no pings.
         for client in others:
+            client.send(zkwire.GET_DATA, Out().string("/config").bool(False).bytes())
+        for client in others:
+            assert client.read_reply().err == 0
             client.take_events()
-            assert client.call(zkwire.GET_DATA, Out().string("/config").bool(False).bytes()).err == 0
         for client in rng.sample(others, 3):
             assert client.call(zkwire.SET_DATA, Out().string("/value").buffer(b"small").int(-1).bytes()).err == 0
         time.sleep(max(0.0, 0.2 - (time.monotonic() - began)))
