@@ -107,6 +107,10 @@ def test_an_import_expands_variables_and_names_unread_lines(scripted, aviary):
     server = scripted({"java.env": LOGIN + "true\n" + REQUIRE})
     _, out, err = aviary("import", server.cfg)
     assert f"{server.folder}/jaas.conf" in out and "needs a shell from line 2" in out + err, out + err
+    # Root can read every file, but not one above the size limit.
+    (server.folder / "java.env").write_text("#" * 2**21)
+    _, out, err = aviary("import", server.cfg)
+    assert "java.env cannot be read" in out + err, out + err
 
 
 def test_the_options_of_debian_count_at_each_start(scripted):
