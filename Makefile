@@ -89,8 +89,8 @@ test-rest: libraries ## the other quick tests, which need Debian and root; a cha
 test-all: libraries ## both, and all long proofs, against the release; a second call runs only what has not passed
 	@$(ORIGIN) Tests/run.py all $(STAGES)
 
-test-release: libraries ## before a release: the tests that compile a clone
-	Tests/run.py builds
+test-release: libraries ## before a release: the tests that compile a clone, also for arm64
+	@$(ORIGIN) Tests/run.py builds
 
 platforms: libraries ## type-check all sources for macOS on arm64, on Linux
 	@$(ORIGIN) Tests/run.py platforms

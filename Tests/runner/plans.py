@@ -158,7 +158,8 @@ def full() -> list[Stage]:
 
 
 def clones() -> list[Stage]:
-    return [tools("releases"), Stage("clones", lambda: [Command(*pytest("builds"))], ("tools",))]
+    # What these tests build talks to servers of the quick build.
+    return [build(), tools("releases"), Stage("clones", lambda: [Command(*pytest("builds"), AVIARY_BIN=QUICK / "aviary")], ("build", "tools"))]
 
 
 def chosen(folder: pathlib.Path) -> list[Command]:
