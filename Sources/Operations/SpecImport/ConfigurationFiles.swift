@@ -151,6 +151,6 @@ private struct ConfigurationReader {
     }
 
     private func text(of path: String) throws(StorageError) -> String? {
-        try NamedFile.read(path, in: fileSystem, sizeMax: 1 << 20).map { FileText.decode($0) }
+        try NamedFile.read(path, in: fileSystem).map { FileText.decode($0) }
     }
 }

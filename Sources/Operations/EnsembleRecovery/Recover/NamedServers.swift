@@ -93,7 +93,7 @@ struct NamedServers {
     private static func text(
         of path: String, in fileSystem: POSIXFileSystem
     ) throws -> String? {
-        try NamedFile.read(path, in: fileSystem, sizeMax: 1 << 20).map { FileText.decode($0) }
+        try NamedFile.read(path, in: fileSystem).map { FileText.decode($0) }
     }
 
     /// Adds members that no named file has.
