@@ -91,9 +91,18 @@ def test_a_leader_votes_again_when_its_only_follower_was_turned_away(make_ensemb
     follower.members[1] = f"{host}:{port}:{election}"
     follower.write_files()
     with socket.create_server(("127.0.0.1", port)) as door:
-        door.settimeout(40)
+        door.settimeout(0.1)
         ensemble.start(1, 2)
+
+        def calls_or_leads():
+            # A leader that has failed twice lets another server win, which then calls nobody.
+            try:
+                door.accept()[0].close()
+            except TimeoutError:
+                return follower.mode() == "leader"
+            return True
+
         # Each further call needs a new election.
         for _ in range(3):
-            door.accept()[0].close()
+            eventually(calls_or_leads, 40)
     assert "no quorum has joined, and voters have another leader or look for one" in ensemble[2].log
