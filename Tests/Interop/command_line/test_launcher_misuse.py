@@ -31,6 +31,7 @@ TYPED = [  # arguments, exit code, parts of the message
     (("apply", "/"), 65, ["the spec / cannot be read"]),
     (("import", "localhost:1", "--credential", "nosuch"), 65, ["no file nosuch", "user:password"]),
     (("import", "localhost:1", "--credential", "/"), 65, ["the credential / cannot be read"]),
+    (("import", "localhost:1", "--credential", "/dev/zero"), 65, ["/dev/zero is larger than 1 MiB"]),
     (("import", "nosuch.cfg"), 65, ["no file", "nosuch.cfg"]),
     (("server", "nosuch.cfg"), 65, ["nosuch.cfg", "aviary generate"]),
 ]
