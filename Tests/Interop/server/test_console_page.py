@@ -480,7 +480,8 @@ def test_real_servers_tell_the_page_who_fails(ensemble, aviary):
     assert len(page.all("#servers tbody tr")) == 3
     page.click("Traffic")
     # Only the page itself and the launcher's probes use the servers.
-    eventually(lambda: page.text("#culprit") in ("The ensemble is nearly idle", "Who uses the ensemble"), 60, "no blame", every=0.5)
+    eventually(lambda: page.text("#culprit") == "The ensemble is nearly idle" or "No client has sent" in page.text("#traffic-empty"),
+               60, "no blame", every=0.5)
     page.window.back()
     assert aviary("kill", "3")[0] == 0
     page.shows("Server 3 does not answer", "h1")

@@ -37,13 +37,13 @@ function isLight(user) {
 function showCulprit(rows) {
   const [first] = rows;
   const heading = byID('culprit');
-  if (!first || first.share < 0.4) {
-    say(heading, rows.length === 0 ? 'Who uses the ensemble' : 'The load is spread');
+  // Without load, a few probes and this page itself have the largest shares.
+  if (rows.every(isLight) && rows.slice(0, 5).reduce((sum, row) => sum + row.share, 0) >= 0.4) {
+    say(heading, 'The ensemble is nearly idle');
     return;
   }
-  // Without load, a probe or this page itself has the largest share.
-  if (rows.every(isLight)) {
-    say(heading, 'The ensemble is nearly idle');
+  if (!first || first.share < 0.4) {
+    say(heading, rows.length === 0 ? 'Who uses the ensemble' : 'The load is spread');
     return;
   }
   const wanted = `${first.key === null ? 'A hidden one' : plain(first.key)} causes ${shareText(first)}`;
