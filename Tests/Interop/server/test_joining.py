@@ -95,7 +95,7 @@ def test_a_leader_votes_again_when_its_only_follower_was_turned_away(make_ensemb
         ensemble.start(1, 2)
 
         def calls_or_leads():
-            # A leader that has failed twice lets another server win, which then calls nobody.
+            # A leader that has failed twice lets another server win, which then calls no other server.
             try:
                 door.accept()[0].close()
             except TimeoutError:

@@ -131,10 +131,11 @@ def test_a_server_replaces_a_tree_that_differs_and_keeps_its_files(make_ensemble
     odd = ensemble[3 if role == "leader" else 1]
     for each in ensemble:
         write_history(each.data / "version-2", b"wrong" if each is odd else b"right")
-    ensemble.start(2, 3).wait_ready()
+    assert ensemble.start(2, 3).wait_ready()[3].mode() == "leader"
+    # With server 1, a majority has one tree. From now on, the odd server may stop serving at any moment.
     ensemble.start(1).wait_ready()
-    assert f"Mode: {role}" in odd.word("srvr")
-    kazoo(ensemble[2].address).create("/later")
+    client = kazoo(ensemble[2].address)
+    eventually(lambda: client.ensure_path("/later"), 60, "a write")
     eventually(lambda: "The former files are in version-2/differing-" in odd.word("mntr"), 60, "the copy")
     [kept] = odd.data.glob("version-2/differing-*/snapshot.*")
     assert b"wrong" in kept.read_bytes()
