@@ -250,10 +250,14 @@ def test_recovery_from_one_volume_and_from_the_backup(cluster: Namespace) -> Non
 
     def backup(*words: str) -> str:
         return cluster.kubectl("exec", f"deploy/{cluster.name}-backup", "--", "aviary", *words)
-    cluster.aviary(0, "cli", "create", "/later", "too")
-    eventually(lambda: "created" in backup("history", "/later", "--data", "/backup/zookeeper"), 120, "the write in the backup", 1)
+
+    def logged_write() -> str:
+        # What was written before the backup connected is in its snapshot, and has no history there.
+        cluster.aviary(0, "cli", "set", "/later", "too")
+        return json.loads(backup("history", "/later", "--data", "/backup/zookeeper", "--json").splitlines()[0])["zxid"]
+    cluster.aviary(0, "cli", "create", "/later")
+    zxid = eventually(logged_write, 120, "a write in the log of the backup", 1)
     cluster.aviary(0, "cli", "delete", "/precious")
-    zxid = json.loads(backup("history", "/later", "--data", "/backup/zookeeper", "--json"))["zxid"]
     backup("restore", "/backup/zookeeper", "--to", zxid, "--path", "/precious", "--server", cluster.name,
            "--credential", "/run/aviary/admin/credential")
     assert cluster.ask(2, "/precious")["/precious"] == "kept"
