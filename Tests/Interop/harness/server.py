@@ -9,7 +9,7 @@ import subprocess
 
 from conformance import zkwire
 
-from . import places
+from . import places, processes
 from .waiting import eventually
 
 KINDS = ("aviary", "apache", "debian")
@@ -149,12 +149,8 @@ class Server:
         self.stop(signal.SIGKILL)
 
     def pause(self):
-        """Sends SIGSTOP, and waits until every thread has stopped. Before that, a thread may still read and write."""
-        self.tell(signal.SIGSTOP)
-        tasks = pathlib.Path(f"/proc/{self.process.pid}/task")
-        if tasks.exists():
-            eventually(lambda: all(task.read_text().rpartition(")")[2].split()[0] in "Tt" for task in tasks.glob("*/stat")),
-                       20, f"{self} standing")
+        if self.process.poll() is None:
+            processes.pause(self.process.pid)
 
     def resume(self):
         self.tell(signal.SIGCONT)

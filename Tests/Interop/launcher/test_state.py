@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import closed, places
+from harness import closed, places, processes
 from harness.launcher import Launcher
 from harness.limited import small_disk
 from harness.waiting import eventually
@@ -84,7 +84,7 @@ def test_each_fault_heals_under_each_command(site):
     eventually((site.home / "backups").exists, 60, "the start of the backup")
     for fault in FAULTS.values():
         eventually(lambda: not json.loads((site.home / "state.json").read_text())["pending"], 30, "the end of the last update")
-        os.kill(supervisor, signal.SIGSTOP)
+        processes.pause(supervisor)
         damage(fault)
         os.kill(supervisor, signal.SIGCONT)
         eventually(lambda: site.texts() == whole, 30, "the supervisor's repair")

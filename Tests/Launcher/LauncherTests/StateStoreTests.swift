@@ -121,6 +121,24 @@ enum FileFault: CaseIterable {
         #expect(disk[name + ".damaged"] == (isKept ? texts[name] : nil))
     }
 
+    @Test func `an interrupted repair still moves the damaged files aside`() throws {
+        let present = try history.get().present
+        let damaged = ["identity": "\0", "launcher": "\0"]
+        for count in 0... {
+            let disk = try Disk(present.merging(damaged) { $1 })
+            disk.files.fail(after: count, with: .error(.noSpace))
+            let isDone = (try? disk.store.commit(\.texts)) != nil
+            disk.files.cancelFault()
+            try disk.store.heal()
+            for (name, text) in damaged {
+                #expect(
+                    disk[name] == present[name] && disk[name + ".damaged"] == text,
+                    "\(name), after \(count) changes")
+            }
+            if isDone { break }
+        }
+    }
+
     @Test(
         arguments: Set(names).subtracting(["begun", "copies", "leftovers"]).sorted(),
         [FileFault.empty, .zeroed])

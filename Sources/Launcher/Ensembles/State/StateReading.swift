@@ -49,6 +49,9 @@ struct StateReading: Sendable {
             if found[name] != texts[name], !isPending(name) {
                 faults[name] = fault(of: file)
                 if faults[name] == nil { texts[name] = found[name] }
+            } else if isPending(name), found[name].flatMap(file.fault(of:)) == .damaged {
+                // A repair was interrupted before it moved this file aside.
+                faults[name] = .damaged
             }
             if let fault = faults[name],
                 fault == .newer || copy == nil && !file.traits.contains(.dispensable)
