@@ -12,7 +12,7 @@ import pytest
 from kazoo.exceptions import SystemZookeeperError
 
 from conformance import zkwire as w
-from harness import apache_image, engine as engines, places
+from harness import apache_image, digest_md5, engine as engines, places
 from harness.certificates import Authority
 from harness.image import say
 from harness.launcher import Launcher
@@ -867,7 +867,7 @@ def kept(engine, name):
 
 def test_bitnamis_users_and_passwords(engine, kazoo):
     """Two servers need each other, so they have logged in. Aviary's commands in a container mean its ensemble."""
-    from kazoo.exceptions import AuthFailedError, NoAuthError
+    from kazoo.exceptions import NoAuthError
     variables = {"ZOO_SERVERS": "zoo1:2888:3888,zoo2:2888:3888", "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann,bob",
                  "ZOO_SERVER_PASSWORDS": "one,two", "ZOO_ENABLE_QUORUM_AUTH": "yes", "ZOO_QUORUM_LEARNER_USER": "peer",
                  "ZOO_QUORUM_LEARNER_PASSWORD": "three", "ZOO_QUORUM_SERVER_USERS": "peer", "ZOO_QUORUM_SERVER_PASSWORDS": "three"}
@@ -878,8 +878,10 @@ def test_bitnamis_users_and_passwords(engine, kazoo):
     kazoo(address, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "two"}).create("/mine")
     with pytest.raises(NoAuthError):
         kazoo(address).create("/anyones")
-    with pytest.raises(AuthFailedError):
-        kazoo(address, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "one"}).exists("/")
+    # Kazoo reports a timeout instead of AuthFailed (-115) if the refusal arrives before its `start` returns.
+    session = w.Session(servers[0].addresses[0], 2181)
+    with contextlib.closing(session.sock):
+        assert digest_md5.login(session, "bob", "one")[1][0] == -115
     assert "quorum.auth.serverRequireSasl=true" in servers[0].log and "three" not in servers[0].log
     assert sorted(each["mode"] for each in json.loads(servers[1].exec("aviary", "status", "--json"))["servers"]) == ["follower", "leader"]
     assert "as sasl:bob" in eventually(lambda: "bob" in (said := servers[0].exec("aviary", "history", "/mine")) and said, 20, "the user")
