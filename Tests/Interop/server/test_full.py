@@ -18,7 +18,7 @@ import pytest
 from conformance import zkwire
 from kazoo.exceptions import SystemZookeeperError
 
-from harness import places, trees
+from harness import mixed_writes, places, trees
 from harness.churn import Churn
 from harness.full import REFUSED, Filler
 from harness.launcher import Launcher
@@ -293,12 +293,16 @@ def test_without_purging_nothing_goes_and_the_advice_works(make_server):
 
 @pytest.mark.machine
 def test_a_restart_frees_the_records_of_deleted_znodes(groups, make_ensemble, tmp_path):
-    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0}), groups) as ensemble:
+    """No snapshot is due by the number of transactions, as after a `deleteall`, which needs few of them."""
+    with limited(make_ensemble(config={"aviary.leaderTimeoutMs": 0, "snapCount": 10_000_000}), groups) as ensemble:
         session = ensemble.leader().session(io_timeout=60)
-        count = fill(session, size=0)
-        repeat(session, zkwire.DELETE, [zkwire.Out().string(f"/queue/{number:010}").int(-1).bytes() for number in range(count)], 200)
+        deletes = [mixed_writes.delete(f"/queue/{number:010}") for number in range(fill(session, size=0))]
+        for first in range(0, len(deletes), 1000):
+            deleted = session.call(*mixed_writes.multi(deletes[first:first + 1000])).zxid
         before = Filler(session, "/").fill(locks=False)
         eventually(lambda: "frees: aviary roll" in Launcher(tmp_path)("doctor", ensemble.addresses, "--json")[1], 60, "the advice", every=1)
+        eventually(lambda: all(any(int(file.suffix[1:], 16) >= deleted for file in server.data.glob("version-2/snapshot.*")) for server in ensemble),
+                   60, "a snapshot without the deleted znodes")
         for server in ensemble:
             server.kill()
             server.start()

@@ -60,6 +60,32 @@ struct TreeRoomTests {
         #expect(server.replica.memoryWarnings.first?.text.hasSuffix("aviary roll") == true)
     }
 
+    @Test(arguments: [false, true])
+    func `a full tree gets one snapshot after many deletes, so that a restart frees their records`(
+        restartsEarly: Bool
+    ) throws {
+        var server = try StandaloneServer()
+        func snapshotCount(free: Int, times: Int = 8) -> Int {
+            for _ in 0..<times {
+                measure(server, free: free, times: 1)
+                server.pass(1000)
+            }
+            return Int(server.replica.metrics[.snapshottime].count)
+        }
+        let client = try server.client()
+        let paths = (0..<200).map { Path(Array("/\($0)".utf8)) }
+        for path in paths { try client.create(path) }
+        #expect(snapshotCount(free: 0) == 0, "nothing is deleted")
+        for path in paths { try client.delete(path) }
+        #expect(snapshotCount(free: 0, times: 1) == 0, "more deletes may follow")
+        #expect(snapshotCount(free: 50_000) == 0, "the tree has room")
+        if restartsEarly { server = try StandaloneServer(server.fileSystem) }
+        #expect(server.replica.tree.recordCount > 200)
+        #expect(snapshotCount(free: 0) == 1)
+        let again = try StandaloneServer(server.fileSystem)
+        #expect(again.replica.tree.recordCount == server.replica.tree.recordCount - 200)
+    }
+
     @Test func `a throttle shrinks the buffers, and takes no share from the tree`() {
         let budget = MemoryBudget(limit: nil, throttle: 64 << 20)
         #expect(budget.tree == nil && budget.recent == 2 << 20)

@@ -23,6 +23,7 @@ struct SnapshotProgress {
     fileprivate var startedAt: Int64 = 0
     /// The bytes that the log has taken since the last slice.
     fileprivate var loggedSize = 0
+    var restartRecords = RestartRecords()
 
     init(settings: ReplicaSettings, seed: UInt64) {
         self.random = SeededGenerator(seed: seed)
@@ -74,6 +75,7 @@ extension Replica {
         let name = Mutant.snapshotNamedAhead.isOn ? peer?.lastLogged : cursor.start
         disk.beginSnapshot(name ?? cursor.start, [header.copyBytes()])
         snapshots.cursor = cursor
+        snapshots.restartRecords.beganSnapshot(of: tree)
         snapshots.isReady = true
         snapshots.startedAt = now.monotonicMilliseconds
     }
@@ -88,7 +90,7 @@ extension Replica {
         settle()
     }
 
-    /// Begins a snapshot so that logs can be purged, unless one is under way.
+    /// Begins a snapshot so that a purge or a restart frees room, unless one is under way.
     package func makeRoom(_ now: Moment) {
         if snapshots.cursor == nil, !snapshots.isPostponed { snapshotWanted(now) }
     }

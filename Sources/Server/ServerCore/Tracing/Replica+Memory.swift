@@ -33,6 +33,16 @@ extension Replica {
         let report = ownMemory
         peer?.measured(report)
         updateTreeLimit()
+        // The warning advises a restart, which frees only what was deleted before the last snapshot.
+        if let size = snapshots.restartRecords.measure(tree), isWorthRestart(size), isNearlyFull,
+            !tree.isFrozen, !isReadOnly
+        {
+            makeRoom(now)
+        }
+    }
+
+    private func isWorthRestart(_ idleSize: Int) -> Bool {
+        idleSize > max(preparation.room.sizeMax, tree.memorySize) / 16
     }
 
     /// Takes this server's room, or as a leader the least of all voters.
@@ -53,7 +63,7 @@ extension Replica {
                 ". \(role == .standalone ? "The server" : "Server \(server)") has little free memory: "
                 + "connections, watches and other programs take it too"
         }
-        if room.idleSize > max(room.sizeMax, tree.memorySize) / 16 {
+        if isWorthRestart(room.idleSize) {
             text +=
                 ". Deleted znodes still take room, which a restart of each server frees: aviary roll"
         }

@@ -56,6 +56,6 @@ extension RunningServer {
         }
         // The machine's memory counts only where nothing else is set.
         let counts = limit.least != nil || files.configuration.memoryLimit == nil
-        host.replica.measuredMemory(free: counts ? use.free : nil, Clock.now())
+        host.tell { $0.measuredMemory(free: counts ? use.free : nil, $1) }
     }
 }
