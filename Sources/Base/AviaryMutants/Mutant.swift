@@ -183,6 +183,26 @@ package enum Mutant: String, CaseIterable, Sendable {
     /// A server gives up its tree because one other server has a different one.
     case minorityTreeBelieved
 
+    // MARK: Slips of an operator
+    /// A server deletes the transactions that it cuts off.
+    case cutEndDeleted
+    /// A server deletes its files after the leader has sent a snapshot.
+    case replacedHistoryDeleted
+    /// A server cuts a log in place although a former history shares the file.
+    case sharedLogCut
+    /// A purge also removes histories that only an operator may delete.
+    case divergedHistoryPurged
+    /// A server raises no alarm if the leader lacks proposals of its own epoch.
+    case ownEpochCutSilently
+    /// A server raises no alarm if the leader lacks transactions that it has seen committed.
+    case commitsCutSilently
+    /// A server raises no alarm if the top of the leader's tree cannot have come from its own.
+    case otherTreeTakenSilently
+    /// Empty servers do not vote for a server that has run standalone.
+    case standaloneRefused
+    /// Empty servers that have begun for a server with data are candidates themselves.
+    case emptyServersStand
+
     // MARK: A lost majority
     /// A recovery continues with the first disk that can be read, not with the best one.
     case anyDiskRecovered

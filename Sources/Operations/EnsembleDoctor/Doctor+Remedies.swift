@@ -4,6 +4,7 @@ internal import EnsemblePlan
 internal import Formats
 internal import Messages
 internal import ServerHosts
+internal import ServerProbes
 
 extension Doctor {
     /// Returns an aviary command that names the ensemble, so that it works in every directory.
@@ -86,6 +87,13 @@ extension Doctor {
         if facts.isInPod {
             return
                 "kubectl events --for statefulset/\(facts.ensemble)   # NoQuorum has the reason and the repair"
+        }
+        // Such a server knows that empty ones keep it from a majority.
+        for server in facts.servers where facts.isExternal {
+            let reasons = server.warnings.filter { $0.kind == .health }
+            if let remedy = reasons.compactMap({ remedy(of: $0, server.id) }).first {
+                return remedy
+            }
         }
         let recovery: Message
         if facts.isExternal {

@@ -61,6 +61,7 @@ extension Doctor {
             case .acls: "acl-unknown"
             case .pod: "pod-warning"
             case .history: "client-ahead"
+            case .former: "history-set-aside"
             case .health: "server-sick"
             case .applications: "application-warning"
             case .clients: "client-certificate-ending"
@@ -68,7 +69,17 @@ extension Doctor {
             }
         return Finding(
             code, warning.isError ? .error : .warning, server: ids.count == 1 ? ids[0] : nil,
-            "\(named(ids)): \(warning.text)", remedy: remedy(of: warning.kind, ids))
+            "\(named(ids)): \(warning.text)",
+            remedy: remedy(of: warning, ids[0]) ?? remedy(of: warning.kind, ids))
+    }
+
+    /// Returns the command for a warning that names a folder of a server.
+    func remedy(of warning: ServerWarning, _ id: Int) -> Message? {
+        guard let server = facts.servers.first(where: { $0.id == id }) else { return nil }
+        let address = "\(HostName.bracketed(server.host)):\(server.port)"
+        return warning.remedy(
+            server: id, target: facts.isExternal ? ["--server", address] : ["-e", facts.ensemble],
+            isRemote: facts.isExternal)
     }
 
     private func remedy(of kind: EarlyWarning, _ ids: [Int]) -> Message {
@@ -77,6 +88,7 @@ extension Doctor {
             return byHand("read the events: kubectl events --for statefulset/\(facts.ensemble)")
         case .history:
             return byHand("restart that client. If data is missing, see Guides/EMERGENCY.md")
+        case .former: return byHand("see \"Two histories\" in Guides/EMERGENCY.md")
         case .health: return byHand("check that machine: its disk, its network and its load")
         case .clients: return byHand("give the application a new certificate, and restart it")
         case .applications:

@@ -73,6 +73,12 @@ package struct DataPlace {
             logs += try DataPlace.list(.log, directory, fileSystem)
             snapshots += try DataPlace.list(.snapshot, directory, fileSystem)
         }
+        if logs.isEmpty || snapshots.isEmpty,
+            let other = try FormerHistory.otherFolder(of: path, in: fileSystem)
+        {
+            if logs.isEmpty { logs = try DataPlace.list(.log, other, fileSystem) }
+            if snapshots.isEmpty { snapshots = try DataPlace.list(.snapshot, other, fileSystem) }
+        }
         guard logs.isEmpty, snapshots.isEmpty else { return }
         // Each part has a history of its own, and the newest one is that of the ensemble.
         guard let newest = try BackupFolder(path, in: fileSystem).newest else {
@@ -95,8 +101,11 @@ package struct DataPlace {
     package var ensemble: String? {
         guard let folder = (snapshots.first ?? logs.first)?.directory else { return nil }
         let name = folder.split(separator: "/").last ?? ""
-        guard name == "version-2" || name.hasPrefix("before-restore-") else { return nil }
-        let parent = String(folder.dropLast(name.count)) + "."
+        let isFormer = FormerHistory.Label(path: folder) != nil
+        guard name == "version-2" || name.hasPrefix("before-restore-") || isFormer else {
+            return nil
+        }
+        let parent = String(folder.dropLast(name.count)) + (isFormer ? ".." : ".")
         return (try? DataIdentity.read(in: parent, of: fileSystem))?.ensemble
     }
 

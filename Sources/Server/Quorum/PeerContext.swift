@@ -52,6 +52,8 @@ struct PeerContext {
     var loggedMoves: LoggedMoves?
     /// While this server holds client connections: the epoch in which it has served them last.
     var heldEpoch: Epoch?
+    /// The zxid at which an administrator has last restored a snapshot on this server.
+    var restoredAt: Zxid?
     /// What this server knows about its own disk, process and links.
     var health = Health()
     /// What has happened since this server last served.

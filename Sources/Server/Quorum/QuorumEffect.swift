@@ -37,7 +37,7 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Blocks until everything appended is durable. After this effect, `logged(through:)` may
     /// report the present end of the log, but no earlier position.
     case flushLog
-    /// Blocks and cuts the log: keeps exactly the transactions up to `to`, deletes later snapshots,
+    /// Blocks and cuts the log: keeps exactly the transactions up to `to`, sets the rest aside,
     /// reads the database again if it holds more, and then calls `databaseReloaded`. A failure is
     /// fatal. If `tailTruncated` returns true, the database can stay as it is.
     ///
@@ -58,6 +58,10 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Blocks and saves a durable snapshot of the database in memory, at its present zxid. Log
     /// segments that a restart would replay over the snapshot are moved away.
     case saveSnapshot(Zxid)
+    /// The leader lacks committed transactions of the history that ends with `last`, so only an
+    /// operator may delete its files. `isCut`: the last `truncateLog` has set them aside. Otherwise
+    /// the next `saveSnapshot` does.
+    case keepDivergedHistory(last: Zxid, isCut: Bool)
     /// Sends the present tree on this quorum link, before all later packets of the link. If that
     /// takes long, `snapshotAdvanced` reports the progress.
     case sendSnapshot(LinkID, zxid: Zxid)

@@ -147,6 +147,7 @@ extension QuorumPeer {
     package mutating func databaseReplaced(_ history: QuorumHistory, now: Int64) {
         context.now = now
         context.outage.mustLead = true
+        context.restoredAt = history.lastLogged
         leader?.end("the database was replaced")
         context.history.reload(history)
         settle()

@@ -124,6 +124,7 @@ package struct QuorumPeer {
         leader = nil
         learner = nil
         joinWatch.reset()
+        if context.role != .looking { context.history.noteCommits() }
         context.change(to: .looking)
         if memoryIsAhead, !Mutant.abortedSnapshotKept.isOn {
             activity = .reloading

@@ -177,6 +177,8 @@ package struct QuorumHistory: Equatable, Sendable {
     package var lowestNextEpoch = Epoch.zero
     /// The epoch with which the ensemble was recovered; zero if it never was.
     package var firstEpoch = Epoch.zero
+    /// A transaction that this server has seen committed; zero if it knows none.
+    package var committed = Zxid.zero
 
     /// Makes the history of a disk.
     package init(

@@ -1,7 +1,7 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
     case answers, watches, disks, counters, certificates, files, acls, tree, memory, pod
-    case applications, clients, health, history
+    case applications, clients, health, history, former
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -20,6 +20,8 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
             "the certificate of a connected client expires within 30 days, or has expired"
         case .health: "the disk, the network or the process is slow or stalls"
         case .history: "a client has seen later data than the ensemble has"
+        case .former:
+            "the server has set aside files that may be the only copy of acknowledged writes"
         case .pod: "the pod cannot do all its work"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"
@@ -35,8 +37,13 @@ package struct ServerWarning: Hashable, Sendable {
     package let text: String
     /// Whether clients or servers fail already.
     package let isError: Bool
+    /// The folder of the server that the command for the cure needs.
+    package let folder: String?
 
-    package init(_ kind: EarlyWarning, _ text: String, isError: Bool = false) {
+    package init(
+        _ kind: EarlyWarning, _ text: String, isError: Bool = false, folder: String? = nil
+    ) {
+        self.folder = folder
         self.kind = kind
         self.text = text
         self.isError = isError
@@ -63,7 +70,11 @@ extension ServerFigures {
             var number = 1
             while let value = self["zk_\(kind.rawValue)_finding_\(number)"] {
                 let text = String(value.drop { $0 != " " }.dropFirst())
-                all.append(ServerWarning(kind, text, isError: value.hasPrefix("error")))
+                let folder = self["zk_\(kind.rawValue)_folder_\(number)"]?.dropFirst("in ".count)
+                all.append(
+                    ServerWarning(
+                        kind, text, isError: value.hasPrefix("error"),
+                        folder: folder.map(String.init)))
                 number += 1
             }
         }

@@ -59,6 +59,15 @@ package struct SpacePurge: Sendable {
             outcome.logSizeMax = max(1 << 20, log.free / 8 + log.own / 8)
             guard data.isShort(for: snapshotSize) || log.isShort(for: 0) else { return outcome }
             guard let oldest = rest.popFirst() else {
+                // What the server has cut off goes early only if the disk would be full soon.
+                if data.free < snapshotSize + outcome.logSizeMax || log.free < outcome.logSizeMax,
+                    let cut = try FormerHistory.list(directories, in: fileSystem)
+                        .first(where: { $0.label.kind == .cut })
+                {
+                    try cut.remove(in: fileSystem)
+                    outcome.removedCount += 1
+                    continue
+                }
                 outcome.wantsSnapshot =
                     data.free > snapshotSize && logs > max(16 << 20, outcome.logSizeMax)
                 return outcome

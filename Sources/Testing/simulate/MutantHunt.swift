@@ -39,6 +39,9 @@ struct MutantHunt {
                     if mutant.isOfSickness {
                         return SimulationRun(.sickness, seed: seed).report().failure
                     }
+                    if mutant.isOfSlips {
+                        return SimulationRun(.slips, seed: seed).report().failure
+                    }
                     if mutant.isOfDisasters {
                         return SimulationRun(.disasters, seed: seed).report().failure
                     }
@@ -95,6 +98,15 @@ struct MutantHunt {
                 .lateHeartbeatElects,
                 .hungLeaderStepsDown, .handOverAwaitsAll, .handOverAwaitsDisk,
                 .unheardFollowerStays, .stuckLinkKept, .wrongTreeKept, .minorityTreeBelieved,
+            ].contains(self)
+        }
+
+        /// Whether only an operator's slips can show the mutant.
+        fileprivate var isOfSlips: Bool {
+            [
+                .cutEndDeleted, .replacedHistoryDeleted, .sharedLogCut, .divergedHistoryPurged,
+                .ownEpochCutSilently, .commitsCutSilently, .otherTreeTakenSilently,
+                .standaloneRefused, .emptyServersStand,
             ].contains(self)
         }
 

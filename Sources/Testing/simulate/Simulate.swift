@@ -13,8 +13,8 @@ struct Simulate {
                simulate [KIND] [--first N] [--seeds N] --digests
                simulate --history DIR TRANSACTIONS
                simulate --serve <FRAMES
-        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files, --repairs
-        or --sickness
+        KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files, --repairs,
+        --sickness or --slips
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -45,7 +45,8 @@ struct Simulate {
             program.campaign.kinds =
                 serverKinds
                 + (program.wantsDigests
-                    ? [] : [.recipes, .locks, .moves, .disasters, .files, .copies, .sickness])
+                    ? []
+                    : [.recipes, .locks, .moves, .disasters, .files, .copies, .sickness, .slips])
         }
         OwnProcess.end(program.run())
     }
@@ -65,6 +66,7 @@ struct Simulate {
             case "--planned": campaign.kinds.append(.planned)
             case "--repairs": campaign.kinds.append(.repairs)
             case "--sickness": campaign.kinds.append(.sickness)
+            case "--slips": campaign.kinds.append(.slips)
             case "--moves": campaign.kinds.append(.moves)
             case "--locks": campaign.kinds.append(.locks)
             case "--recipes": campaign.kinds.append(.recipes)

@@ -136,7 +136,7 @@ def test_a_server_replaces_a_tree_that_differs_and_keeps_its_files(make_ensemble
     ensemble.start(1).wait_ready()
     client = kazoo(ensemble[2].address)
     eventually(lambda: client.ensure_path("/later"), 60, "a write")
-    eventually(lambda: "The former files are in version-2/differing-" in odd.word("mntr"), 60, "the copy")
+    eventually(lambda: f"They are in {odd.data}/version-2/differing-" in odd.word("mntr"), 60, "the copy")
     [kept] = odd.data.glob("version-2/differing-*/snapshot.*")
     assert b"wrong" in kept.read_bytes()
     odd.kill()

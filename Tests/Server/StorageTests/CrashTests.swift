@@ -69,7 +69,7 @@ struct CrashTests {
         model.certain = target
         let outcome = try disk.directories.truncateHistory(
             to: Zxid(Int64(target)), in: disk.fileSystem)
-        #expect(outcome == .truncated)
+        #expect(outcome != .needsSnapshot)
         model.history.removeLast(5)
         model.append(3, dataSize: 77, to: &log)
         try log.commit()

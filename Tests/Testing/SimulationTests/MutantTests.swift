@@ -33,3 +33,8 @@ func `the simulator detects a copy that joins`(mutant: Mutant) {
 func `the simulator detects a deliberate bug in whole servers`(mutant: Mutant) {
     #expect(isNoticed(mutant) { EnsembleSimulation(seed: $0).run() })
 }
+
+@Test(arguments: [.cutEndDeleted, .otherTreeTakenSilently] as [Mutant])
+func `the simulator detects a server that loses the last copy`(mutant: Mutant) {
+    #expect(isNoticed(mutant) { SimulationRun(.slips, seed: $0).report().failure })
+}

@@ -20,6 +20,9 @@ struct RecoverCommand: AsyncParsableCommand {
             For servers that something else starts, --data names those that are left, and --into \
             empty directories for the new data. In a pod of the Helm chart, it continues with the \
             data of that pod.
+
+            If empty servers already run beside a server with data, and no leader comes, type on that \
+            server's machine: aviary recover --accept-empty --data DIR.
             """)
 
     @Option(
@@ -52,6 +55,9 @@ struct RecoverCommand: AsyncParsableCommand {
     @Option(name: .long, help: "With --data: an empty directory for the new data (repeatable).")
     var into: [String] = []
 
+    @Flag(name: .long, help: "With --data: let the empty servers elect that running server.")
+    var acceptEmpty = false
+
     @OptionGroup var seen: SeenOptions
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
@@ -65,6 +71,13 @@ struct RecoverCommand: AsyncParsableCommand {
     func validate() throws {
         guard lostServers != nil else {
             throw ValidationError("--lost takes the ids of servers, such as 2,3")
+        }
+        if acceptEmpty {
+            guard data.count == 1, into.isEmpty, also.isEmpty, lost == nil, !isOnlyPlanned else {
+                throw ValidationError(
+                    "--accept-empty takes one --data DIR, and no --lost, --into, --also or --plan")
+            }
+            return
         }
         if data.isEmpty, !into.isEmpty { throw ValidationError("--into needs --data") }
         if seen.above != nil, into.isEmpty { throw ValidationError("--above needs --into DIR") }
@@ -84,6 +97,7 @@ struct RecoverCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if acceptEmpty { return try Program.run { try acceptEmptyServers(data[0]) } }
         var request = RecoveryRequest(in: ensemble.place.home)
         (request.lost, request.isLossAccepted) = (lostServers ?? [], acceptLoss)
         (request.copies, request.data, request.into) = (also, data, into)
@@ -94,6 +108,17 @@ struct RecoverCommand: AsyncParsableCommand {
         try await Program.run {
             try await data.isEmpty ? recoverEnsemble(request) : recoverFiles(request)
         }
+    }
+
+    private func acceptEmptyServers(_ path: String) throws {
+        let interruption = Interruption()
+        let epoch = try EmptyServersAcceptance(path).perform(timeout: timeout) {
+            !interruption.hasCome
+        }
+        output.show(
+            .fields(["epoch": .integer(epoch)]),
+            "A leader is elected, in epoch \(epoch). The empty servers copy the data, and then serve."
+        )
     }
 
     private func recoverEnsemble(_ request: RecoveryRequest) async throws {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Ensembles
 import Messages
+import ServerProbes
 
 /// The subcommand `aviary status [--json] [--watch]`.
 struct StatusCommand: AsyncParsableCommand {
@@ -27,7 +28,12 @@ struct StatusCommand: AsyncParsableCommand {
             )
             for line in found.own?.unreachable() ?? [] { Program.note(line) }
             for server in status.servers {
-                for symptom in server.symptoms { Program.note("server \(server.id): \(symptom)") }
+                for warning in server.warnings where [.health, .former].contains(warning.kind) {
+                    Program.note("server \(server.id): \(warning.text)")
+                    if let remedy = found.remedy(of: warning, server) {
+                        Program.note("  " ++ remedy)
+                    }
+                }
             }
             for fault in status.portFaults {
                 Program.note("\(fault.text). For the cure: \(run: .doctor)" as Message)
@@ -35,5 +41,19 @@ struct StatusCommand: AsyncParsableCommand {
             found.own?.noteUnfinishedChange()
             if status.quorum.mayFail == nil { throw ExitCode(ExitStatus.unreachable.rawValue) }
         }
+    }
+}
+
+extension EnsembleHandle {
+    /// Returns the command for a warning that names a folder.
+    fileprivate func remedy(of warning: ServerWarning, _ server: ServerStatus) -> Message? {
+        guard let own else {
+            return warning.remedy(
+                server: server.id, target: ["--server", server.clientAddress], isRemote: true)
+        }
+        // For lost disks, the summary names the command that also gives the servers new ids.
+        guard warning.kind == .former else { return nil }
+        return warning.remedy(
+            server: server.id, target: ["--ensemble", own.folder.name], isRemote: false)
     }
 }

@@ -151,8 +151,8 @@ package struct EnsembleRestore {
     }
 
     private func former(_ path: String) -> RestoreSource? {
-        guard path.contains("before-restore-"), FileStatus(path) == nil,
-            let found = try? findEnsemble()
+        guard path.contains("before-restore-") || FormerHistory.Label(path: path) != nil,
+            FileStatus(path) == nil, let found = try? findEnsemble()
         else { return nil }
         return RestoreSource.former(path, of: found, to: moment, output)
     }

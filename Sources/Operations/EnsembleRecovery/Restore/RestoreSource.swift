@@ -59,12 +59,15 @@ struct RestoreSource {
         restoration = try Restoration(place, to: moment)
     }
 
-    /// Reads what a restore has put away on the servers; nil if `path` does not name that.
+    /// Reads what a restore or a server has set aside on the servers; nil if `path` does not name that.
     static func former(
         _ path: String, of found: ManagedEnsemble, to moment: Moment?, _ output: RecoveryOutput
     ) -> RestoreSource? {
-        let name = path.split(separator: "/").last ?? ""
-        let sources = found.servers.compactMap { files -> RestoreSource? in
+        let above = FormerHistory.Label(path: path) == nil ? "" : "version-2/"
+        let name = above + (path.split(separator: "/").last ?? "")
+        let named = found.servers.filter { path.hasPrefix($0.dataDirectory + "/") }
+        let sources = (named.isEmpty ? found.servers : named).compactMap {
+            files -> RestoreSource? in
             let (folder, fileSystem) = (
                 "\(files.dataDirectory)/\(name)", output.reading(files.fileSystem)
             )

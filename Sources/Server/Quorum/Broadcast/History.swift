@@ -22,6 +22,8 @@ struct History {
     private(set) var recentBase: Zxid?
     /// The last proposal that was applied to the tree; `Zxid.none` if there is no database.
     private(set) var delivered: Zxid
+    /// The last proposal in the log that was known to be committed when the last role ended.
+    private(set) var committed: Zxid
     /// The last proposal that may have changed the tree.
     private var aheadThrough: Zxid
     /// Proposals after `delivered`, in order: appended, but not delivered yet.
@@ -52,6 +54,11 @@ struct History {
         self.firstEpoch = history.firstEpoch <= history.acceptedEpoch ? history.firstEpoch : .zero
         self.lowestNextEpoch = history.lowestNextEpoch
         self.delivered = history.lastLogged
+        // Only a standalone server writes in epoch 0, and it commits all that it logs.
+        self.committed =
+            history.lastLogged.epoch == .zero
+            ? history.lastLogged : min(history.committed, history.lastLogged)
+        if committed.isEpochStart { self.committed = .zero }
         self.aheadThrough = history.aheadThrough
         self.durable = history.lastLogged
         self.restoredClock = history.restoredClock
@@ -190,6 +197,7 @@ struct History {
         tail = ProposalQueue((0..<tail.count).map { tail[$0] }.filter { $0.zxid <= zxid })
         epochChanges.removeAll { $0.after > zxid }
         durable = lastLogged
+        committed = min(committed, zxid)
         return true
     }
 
@@ -204,6 +212,12 @@ struct History {
         return proposal
     }
 
+    /// Records that this server has served clients with all delivered proposals.
+    mutating func noteCommits() { committed = delivered.isEpochStart ? committed : delivered }
+
+    /// Forgets the commits of a history that this server has left.
+    mutating func forgetCommits() { committed = .zero }
+
     mutating func becameDurable(through zxid: Zxid) {
         durable = max(durable, min(zxid, lastLogged))
     }
@@ -215,6 +229,7 @@ struct History {
         epochChanges = []
         tail.removeAll()
         delivered = zxid
+        committed = .zero
         aheadThrough = zxid
         durable = zxid
     }

@@ -21,6 +21,7 @@ extension Learner {
             wholeDatabaseWanted = epoch
             return redial(&context)
         }
+        ownHistory = OwnHistory(context.history, order: packet)
         switch packet.kind {
         case .diff:
             guard context.history.hasDatabase else {
@@ -131,7 +132,7 @@ extension Learner {
             "This server cannot truncate its log to \(target), as the leader wants. It asks for the"
                 + " leader's whole database instead. Its own later transactions, up to"
                 + " \(context.history.lastLogged), are not in the leader's history. They stay on"
-                + " disk until that database is saved, and are then deleted")
+                + " disk until that database is saved, and are then set aside")
         redial(&context)
     }
 
@@ -184,7 +185,9 @@ extension Learner {
             end("the leader sent NEWLEADER for another epoch")
             return
         }
-        guard takeMembership(packet.data, &context) else { return }
+        guard compareHistories(epoch, &context), takeMembership(packet.data, &context) else {
+            return
+        }
         if Mutant.epochBeforeHistory.isOn, epoch > context.history.currentEpoch {
             context.history.enter(epoch)
             context.effects.add(.persistCurrentEpoch(epoch))

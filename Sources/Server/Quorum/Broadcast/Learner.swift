@@ -48,6 +48,8 @@ struct Learner {
     /// The epoch whose leader is asked for its whole database, because this server cannot cut its
     /// log where the leader wants.
     var wholeDatabaseWanted: Epoch?
+    /// What this server had before the leader's first order, until NEWLEADER.
+    var ownHistory: OwnHistory?
     /// Received proposals that were not appended yet.
     var pending = PendingHistory()
     /// What the leader has told about its ensemble.
@@ -340,8 +342,11 @@ struct Learner {
             let remedy =
                 context.isBackup(context.settings.myID)
                 ? ""
-                : ". If this repeats: stop this server, move its version-2 folders away, and start "
-                    + "it. It then copies the leader's data"
+                : epoch < context.history.currentEpoch
+                    ? ". If this repeats, \(Health.secondHistoryText)"
+                    : ". If this repeats: stop this server, move its version-2 folders away, and "
+                        + "start it. It then copies the leader's data"
+            if epoch < context.history.currentEpoch { context.health.olderLeader = leader }
             endAndRest(
                 "the leader's epoch \(epoch) is older than the one promised, "
                     + "\(context.history.acceptedEpoch) in version-2/acceptedEpoch" + remedy,
@@ -350,6 +355,7 @@ struct Learner {
         }
         context.health.links[master, default: LinkDelay()].measured(context.now - introducedAt)
         context.outage.foundLeader(now: context.now)
+        context.health.olderLeader = nil
         var answer: Int32 = -1
         if epoch > context.history.acceptedEpoch {
             context.history.accept(epoch)

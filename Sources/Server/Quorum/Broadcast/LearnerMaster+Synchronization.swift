@@ -71,7 +71,9 @@ extension LearnerMaster {
             note("Sending snapshot at \(zxid)", index, &context)
             snapshotReceivers.remove(learners[index].server)
             learners[index].getsSnapshot = true
-            context.effects.send(link, .snapshot, zxid)
+            let isFormer = context.restoredAt.map { learners[index].lastLogged < $0 } ?? false
+            let mark = isFormer ? QuorumPacket.restoreMark : nil
+            context.effects.send(link, QuorumPacket(.snapshot, zxid: zxid, data: mark))
             context.effects.add(.sendSnapshot(link, zxid: zxid))
         }
     }

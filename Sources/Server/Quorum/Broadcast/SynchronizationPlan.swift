@@ -39,7 +39,8 @@ struct SynchronizationPlan: Equatable {
             }
         } else {
             self = SynchronizationPlan.walk(from: last, to: end, history, includesTail)
-            guard readsLog, order == .snapshot, history.precedesMemory(last),
+            // The leader's history may begin with a snapshot, which the log does not have.
+            guard readsLog, order == .snapshot, last > .zero, history.precedesMemory(last),
                 let place = history.endOnDisk, place > last
             else { return }
             self.init(order: .readLog(through: place), proposals: [])

@@ -37,6 +37,7 @@ extension Election {
             return
         }
         lookers.insert(server)
+        lastOfLookers[server] = vote.zxid
         standIfDue(context)
         guard context.knowsSigns, vote.leader == Vote.none.leader, vote.zxid >= .zero,
             sittingOut.insert(server).inserted

@@ -40,6 +40,10 @@ struct Election {
     var unreachable: Set<ServerID> = []
     /// The voters whose last notification in this election says that they look for a leader.
     var lookers: Set<ServerID> = []
+    /// The zxid in the last notification of each that still runs; below zero if it has no data.
+    var lastOfLookers: [ServerID: Zxid] = [:]
+    /// The vote for a server with data, for which alone this server has begun its empty history.
+    var backed: Vote?
     /// The voters that have named no candidate; the election does not wait for them either.
     var sittingOut: Set<ServerID> = []
     /// Set while this server is no candidate; see Election+Candidacy.swift.
@@ -90,6 +94,7 @@ struct Election {
                 epoch: Int64(context.history.currentEpoch.rawValue), round: round,
                 state: .looking, version: Notification.version)
         }
+        backIfEmpty(context)
         propose(initial, context)
         count(context)
     }
@@ -374,14 +379,8 @@ struct Election {
     mutating func cannotReach(_ server: ServerID, _ context: PeerContext) {
         guard state == .looking else { return }
         unreachable.insert(server)
+        lastOfLookers[server] = nil
         standIfDue(context)
         count(context)
-    }
-
-    private mutating func checkNewEnsemble(_ context: PeerContext) {
-        guard newEnsemble?.isConfirmed(context.committed, now: context.now) ?? false
-        else { return }
-        newEnsemble = nil
-        mayBegin = true
     }
 }

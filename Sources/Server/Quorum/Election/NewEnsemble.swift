@@ -1,3 +1,4 @@
+import AviaryMutants
 import AviaryRecords
 
 /// Decides when a server without data may help to begin a new history.
@@ -13,6 +14,9 @@ import AviaryRecords
 /// Any sign of a history permanently disables the second rule. The first vote on a link proves
 /// nothing, because it can be a stale copy from an earlier link, sent when the ensemble was new.
 ///
+/// A server with the data of a standalone server counts like an empty one: its vote has epoch 0, so it
+/// was never in an ensemble either. The others then vote for it, and never for themselves.
+///
 /// The setting `mayBegin` excludes servers that may have lost their data. Without it one danger is
 /// left: if one server loses its data, another never had any, and all servers with the history are
 /// away for that time, the two may begin a new history.
@@ -27,6 +31,8 @@ import AviaryRecords
 struct NewEnsemble {
     /// Voters that have shown that they have no data, and this server.
     private var empty: Set<ServerID>
+    /// The votes for standalone data, by their senders.
+    private var standalone: [ServerID: Vote] = [:]
     /// When a quorum of empty voters is enough; nil after a sign of a history.
     private var patienceEnds: Int64?
     private var isPatienceOver = false
@@ -67,15 +73,23 @@ struct NewEnsemble {
     ///
     /// Returns whether the server must repeat its vote before it counts.
     mutating func heard(_ vote: Vote, isFirst: Bool, from server: ServerID) -> Bool {
-        guard vote.state == .looking, vote.zxid <= .zero, vote.epoch <= 0 else {
+        let isOfEnsemble =
+            Mutant.standaloneRefused.isOn ? vote.zxid > .zero : vote.zxid.epoch > .zero
+        guard vote.state == .looking, !isOfEnsemble, vote.epoch <= 0 else {
             empty = [me]
             patienceEnds = nil
             return false
         }
         // A server without a vote does not report its history.
         if vote.leader == Vote.none.leader { return false }
+        standalone[server] = vote.zxid > .zero && vote.leader != me ? vote : nil
         if !isFirst { empty.insert(server) }
         return isFirst
+    }
+
+    /// The best vote for the data of a standalone server; nil if there is none.
+    var standaloneVote: Vote? {
+        standalone.values.max { ($0.zxid, $0.leader) < ($1.zxid, $1.leader) }
     }
 
     /// When the passing of time alone can change the answer.
@@ -90,5 +104,26 @@ struct NewEnsemble {
         else { return false }
         if empty.isSuperset(of: membership.voters) { return true }
         return patienceEnds != nil && isPatienceOver && QuorumSystem(membership).contains(empty)
+    }
+}
+
+extension Election {
+    /// Lets this server begin a history if the ensemble is new.
+    mutating func checkNewEnsemble(_ context: PeerContext) {
+        guard newEnsemble?.isConfirmed(context.committed, now: context.now) ?? false
+        else { return }
+        backed = backed ?? newEnsemble?.standaloneVote
+        newEnsemble = nil
+        mayBegin = true
+    }
+
+    /// Begins the election with the vote for a server with data, until a leader has sent that data.
+    ///
+    /// Otherwise the empty servers could elect each other before they hear that server again.
+    mutating func backIfEmpty(_ context: PeerContext) {
+        let history = context.history
+        if history.currentEpoch > .zero || history.lastLogged > .zero { backed = nil }
+        guard let backed, mayVote, !Mutant.emptyServersStand.isOn else { return }
+        (initial, sitsOutUntil) = (backed, nil)
     }
 }

@@ -1,7 +1,7 @@
 import AviaryJute
 package import AviaryRecords
 
-/// A question or an answer on the election port, while there is a leader.
+/// A message on the election port that is no vote.
 ///
 /// No other frame has its size. It is shorter than a notification, so an earlier release skips it.
 enum VoterMessage: Equatable {
@@ -9,6 +9,8 @@ enum VoterMessage: Equatable {
     case probe(time: Int64)
     case echo(time: Int64)
     case digest(DigestReport)
+    /// Asks a server without data to vote for the sender, which has this history.
+    case invitation(Epoch, Zxid)
 
     private static let size = 24
 
@@ -24,6 +26,7 @@ enum VoterMessage: Equatable {
         case 3, 4:
             self = .digest(
                 DigestReport(Zxid(first), UInt64(bitPattern: second), isQuestion: kind == 3))
+        case 5: self = .invitation(Epoch(Int32(clamping: first)), Zxid(second))
         default: return nil
         }
     }
@@ -33,6 +36,7 @@ enum VoterMessage: Equatable {
             switch self {
             case .probe(let time): [1, time, 0]
             case .echo(let time): [2, time, 0]
+            case .invitation(let epoch, let last): [5, Int64(epoch.rawValue), last.rawValue]
             case .digest(let report):
                 [report.isQuestion ? 3 : 4, report.zxid.rawValue, Int64(bitPattern: report.digest)]
             }
@@ -65,6 +69,7 @@ extension QuorumPeer {
             mesh.send(frame: VoterMessage.echo(time: time).frame, to: server, &context)
         case .echo(let time): learner?.comparison?.answered(time, by: server, now: context.now)
         case .digest(let report): context.effects.addLocal(.digestReported(report, by: server))
+        case .invitation(let epoch, let last): invited(by: server, epoch, last)
         }
     }
 

@@ -17,6 +17,13 @@ struct Health {
     ///
     /// This server then neither leads nor serves.
     var hasWrongTree = false
+    /// The last leader whose epoch was older than this server's history.
+    var olderLeader: ServerID?
+
+    /// What such a leader means, if it stays.
+    static let secondHistoryText =
+        "the other servers have begun a second history, and this server may have the only copy of "
+        + "the first. Do not delete its files: see \"Two histories\" in Guides/EMERGENCY.md"
 
     /// Records a fault, unless a pause of the process has just caused it.
     mutating func note(_ text: String, now: Int64) {
@@ -134,6 +141,12 @@ extension QuorumPeer {
         }
         if activity == .flushing { return "it waits for its disk to finish a sync" }
         if leader != nil { return "it was elected, and waits for a majority at its quorum port" }
+        if let older = context.health.olderLeader,
+            older == learner?.leader ?? election.leaderOfOthers(context)
+        {
+            return "its data is of a later epoch than that of the leader, server \(older): "
+                + Health.secondHistoryText
+        }
         guard let learner else {
             if let leader = election.leaderOfOthers(context) {
                 return "the others follow server \(leader), and it cannot reach that server"

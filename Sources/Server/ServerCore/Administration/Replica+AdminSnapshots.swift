@@ -157,6 +157,7 @@ extension Replica {
     }
 
     private func replaceDatabase(_ image: RawSpan, _ zxid: Zxid) throws(StorageError) {
+        let label = FormerHistory.Label(.replaced, lastZxid)
         try database.restore(image, at: zxid)
         // A client that kept its session would trust a lock that it took after the snapshot.
         sessions.replace(by: [:])
@@ -164,7 +165,7 @@ extension Replica {
         if !membership.members.isEmpty { database.replaceMembership(by: membership, now) }
         checkLargeZnodes()
         readPolicy()
-        try saveSnapshot(zxid)
+        try saveSnapshot(zxid, keepingFormerAs: label)
         guard let status = peer?.status else {
             writes.lastZxid = zxid
             return sessions.trackAll(now: now.monotonicMilliseconds)

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Formats
 import Quorum
 
 /// The answer to a health probe, and its reason.
@@ -14,16 +15,25 @@ extension Replica {
     var symptoms: [String] { peer?.symptoms(now: now.monotonicMilliseconds) ?? [] }
 
     /// The same, after the reason why this server has no leader.
-    var diagnosis: [String] {
+    private var diagnosis: [StandingWarning] {
+        let symptoms = symptoms.map { StandingWarning($0) }
         guard role == .looking, let peer else { return symptoms }
-        return [peer.obstacle(now: now.monotonicMilliseconds)] + symptoms
+        return [
+            emptyVotersWarning ?? StandingWarning(peer.obstacle(now: now.monotonicMilliseconds))
+        ]
+            + symptoms
     }
 
     /// The diagnosis in the form of `mntr`, which a server without a leader does not answer.
+    ///
+    /// The former histories follow it, because the default whitelist has no `mntr`.
     var diagnosisText: String {
         let all = diagnosis
+        let samples =
+            samples(of: all, kind: "health") + samples(of: formerHistoryWarnings, kind: "former")
         return "zk_health_early_warnings\t\(all.count)\n"
-            + all.enumerated().map { "zk_health_finding_\($0 + 1)\twarning: \($1)\n" }.joined()
+            + samples.flatMap(\.keysAndValues).map { "zk_\($0.key)\t\($0.value.plainText)\n" }
+            .joined()
     }
 
     /// Returns whether the server makes progress.
@@ -42,7 +52,7 @@ extension Replica {
     package func readiness(_ now: Moment) -> ServerCondition {
         self.now = now
         // A sick server stays ready while it serves: the others may be as sick.
-        let causes = diagnosis.map { "; \($0)" }.joined()
+        let causes = diagnosis.map { "; \($0.text)" }.joined()
         switch role {
         case .failed: return ServerCondition(isGood: false, reason: "not ready: it has failed")
         case .standalone: return ServerCondition(isGood: true, reason: "ready: standalone")

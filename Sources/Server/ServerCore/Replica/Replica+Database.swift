@@ -143,6 +143,7 @@ extension Replica {
             committedLog: report.recent.map { Proposal(zxid: $0.zxid, bytes: $0.bytes) },
             aheadThrough: database.aheadThrough,
             acceptedEpoch: epochs.accepted, currentEpoch: epochs.current)
+        history.committed = report.committed
         let origin = try disk.origin()
         (history.firstEpoch, history.lowestNextEpoch) = (origin.first, origin.next)
         if report.needsEpochOfClock {
@@ -164,8 +165,14 @@ extension Replica {
     func truncateLog(to zxid: Zxid) throws(StorageError) {
         let time = now.monotonicMilliseconds
         try disk.flush()
-        switch try disk.truncate(to: zxid) {
-        case .truncated:
+        let outcome: TruncationOutcome
+        do throws(StorageError) { outcome = try disk.truncate(to: zxid) } catch {
+            throw explained(error)
+        }
+        switch outcome {
+        case .truncated(let history):
+            former.lastCut = history
+            if let history { announce(history) }
             if peer?.tailTruncated(to: zxid, now: time) != true { try reloadDatabase() }
         case .needsSnapshot: peer?.truncationRefused(now: time)
         }
@@ -183,6 +190,7 @@ extension Replica {
 
     /// Loads a part of the leader's snapshot; until its end, no client may read the tree.
     func loadSnapshot(part: [UInt8]) {
+        rememberTreeTop()
         if !database.isPartial {
             treeWillBeReplaced()
             abandonSnapshot()
@@ -194,6 +202,7 @@ extension Replica {
 
     /// Replaces the database by the leader's snapshot.
     func loadSnapshot(_ stream: [UInt8], _ zxid: Zxid) {
+        rememberTreeTop()
         treeWillBeReplaced()
         abandonSnapshot()
         let loaded = database.load(stream, through: zxid)
@@ -239,15 +248,6 @@ extension Replica {
             || peer?.learner(on: link)?.holdsConnections == true
         let least: Int64 = holds ? 16 << 20 : 0
         return max(least, Int64(Double(database.snapshotSize) * factor))
-    }
-
-    /// Writes the database to a snapshot and waits until it is durable.
-    func saveSnapshot(_ zxid: Zxid) throws(StorageError) {
-        try disk.saveSnapshot(
-            zxid, body: SnapshotBody(tree, sessions: sessions.sorted),
-            trailer: database.snapshotTrailer, aside: treePoll.folder)
-        database.saved(zxid, now)
-        treeWasReplaced()
     }
 
     /// Writes the membership to `/zookeeper/config`, with its version as the zxid.

@@ -107,6 +107,7 @@ extension Replica {
         peer?.hitDeadline(now: now.monotonicMilliseconds)
         checkLeases()
         pollDigests()
+        markCommits()
         if hold.nextCheck <= now.monotonicMilliseconds { checkHold() }
         expireSessions()
         expireLocalSessions()
@@ -160,6 +161,8 @@ extension Replica {
         case .loadSnapshotPart(let part): loadSnapshot(part: part)
         case .extendSnapshot(let proposals): extendSnapshot(proposals)
         case .saveSnapshot(let zxid): try saveSnapshot(zxid)
+        case .keepDivergedHistory(let last, let isCut):
+            try keepDivergedHistory(last: last, isCut: isCut)
         case .sendSnapshot(let link, _): beginTransfer(on: link)
         case .readLog(let link, let start, let end):
             emit(.readLog(link, after: start, through: end, bytesMax: logReadSizeMax(for: link)))
@@ -276,7 +279,7 @@ extension Replica {
         if role != .looking {
             database.caughtUp()
             // An observer without a log has saved no snapshot.
-            treePoll.folder = nil
+            former.label = nil
             reportUnknownACLs()
             stopwatch.took(role, now: now.monotonicMilliseconds, metrics)
         }

@@ -78,6 +78,8 @@ package final class Replica {
     var slowRequests = SlowRequestLog()
     var warnings = EarlyWarnings()
     var treePoll = TreePoll()
+    var former = FormerHistories()
+    var emptyVotersLog = EmptyVotersLog()
     var rollRefusals = RollRefusals()
     /// The disks of this server, by the settings that name them.
     var disks: [String: DiskForecast] = [:]

@@ -30,7 +30,7 @@ package protocol ReplicaDisk: AnyObject {
     /// Reads the epochs that a restore or a recovery has noted.
     func origin() throws(StorageError) -> EpochFiles.Origin
 
-    /// Truncates the log after `zxid` and removes later snapshots.
+    /// Truncates the log after `zxid` and removes later snapshots, after it has set the history aside.
     ///
     /// Changes nothing if the remaining data could not be read back.
     func truncate(to zxid: Zxid) throws(StorageError) -> TruncationOutcome
@@ -58,11 +58,19 @@ package protocol ReplicaDisk: AnyObject {
 
     /// Writes a whole snapshot and waits until it is durable.
     ///
-    /// Older log files that could bring back data missing from the snapshot are moved out of the
-    /// way. `aside` names a folder for the former snapshots and logs; with nil they are deleted.
+    /// The snapshot replaces the history. Returns where the former one is; nil if there was none.
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, aside: String?
-    ) throws(StorageError)
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer,
+        keepingFormerAs label: FormerHistory.Label
+    ) throws(StorageError) -> FormerHistory?
+
+    /// Gives a former history another label.
+    func relabel(
+        _ history: FormerHistory, as label: FormerHistory.Label
+    ) throws(StorageError) -> FormerHistory
+
+    /// Writes the `CommitMark` in the background.
+    func mark(committed zxid: Zxid)
 
     /// Returns the bytes of all snapshots and of all logs.
     func sizes() -> (data: Int64, log: Int64)

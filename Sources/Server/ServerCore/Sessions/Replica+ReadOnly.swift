@@ -22,7 +22,7 @@ extension Replica {
 
     func enterReadOnlyMode() {
         let hasBegun = leaderless.beginReadOnlyMode(
-            isLooking: role == .looking && treePoll.folder == nil, now: now.monotonicMilliseconds)
+            isLooking: role == .looking && former.label == nil, now: now.monotonicMilliseconds)
         guard hasBegun else { return }
         giveUpHold("read-only mode begins")
         log(.info, "READ-ONLY: there is no quorum. Clients can read data up to zxid \(lastZxid)")

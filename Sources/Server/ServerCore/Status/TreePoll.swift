@@ -2,6 +2,7 @@ import AviaryMutants
 import AviaryRecords
 import Configuration
 import Quorum
+import Storage
 import Tree
 
 // If two trees differ, either can be wrong. So each of the two servers asks the voters for their digests.
@@ -15,8 +16,6 @@ struct TreePoll {
     /// Whether another server has asked with a different digest since the last question.
     var isChallenged = false
     var nextQuestion = Int64.min
-    /// While the server waits for a copy: the folder for its present files.
-    var folder: String?
     /// Whether the tree was given up before.
     ///
     /// A fault that returns would fill the disk with such folders.
@@ -77,23 +76,14 @@ extension Replica {
         else { return }
         let opponents = treePoll.opponents(after: report, of: server)
         guard peer?.isQuorum(opponents) == true, !Mutant.wrongTreeKept.isOn else { return }
-        let folder = "differing-\(lastZxid.hex)"
-        (treePoll.folder, treePoll.hasGivenUp) = (folder, true)
+        (former.label, treePoll.hasGivenUp) = (FormerHistory.Label(.differing, lastZxid), true)
         log(
             .error,
             "Servers \(opponents.sorted().map(\.description).joined(separator: ", ")) agree on "
                 + "another tree after \(report.zxid). This server stops serving, and copies the "
-                + "leader's tree. It keeps its present files in version-2/\(folder)")
+                + "leader's tree. It sets its present files aside")
         // The clients may have read wrong data, and must read again elsewhere.
         hold.epoch = nil
         peer?.giveUpTree(now: now.monotonicMilliseconds)
-    }
-
-    /// Handles a leader's snapshot that is on disk now.
-    func treeWasReplaced() {
-        guard let folder = treePoll.folder.take() else { return }
-        warnings.fileProblems.append(
-            "its tree differed from the majority's, and was replaced. The former files are in "
-                + "version-2/\(folder)")
     }
 }

@@ -18,9 +18,12 @@ package struct StandingWarning: Equatable, Sendable {
     let isError: Bool
     /// The znode with which the sentence begins.
     private(set) var znode: Path?
+    /// The folder of this server that the operator names in the command for the cure.
+    let folder: String?
 
     /// Creates a warning that names no znode.
-    package init(_ text: String, isError: Bool = false) {
+    package init(_ text: String, isError: Bool = false, folder: String? = nil) {
+        self.folder = folder
         self.text = text
         self.isError = isError
     }
@@ -58,6 +61,7 @@ extension Replica {
             ("memory", memoryWarnings),
             ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
         ] + (warnings.pod.map { [(kind: "pod", all: $0)] } ?? []) + historyWarnings
+            + (former.alarming.isEmpty ? [] : [(kind: "former", all: formerHistoryWarnings)])
     }
 
     /// Notes a refused client; a follower may only be behind.
@@ -79,17 +83,21 @@ extension Replica {
 
     /// The sentences of the warnings, such as `zk_answers_finding_1  warning: /a has …`.
     var warningSamples: [MetricSample] {
-        standingWarnings.flatMap { kind, all in
-            let told = (all.filter(\.isError) + all.filter { !$0.isError })
-                .prefix(Replica.toldCountMax)
-            return told.enumerated().map { place, warning in
-                // Some monitors refuse all of `mntr` if a value does not begin with a letter or digit.
-                let start = warning.isError ? "error: " : "warning: "
-                let name = warning.znode.map { publicName(of: $0) + " " } ?? ""
-                let line = String(warning.text.map { $0.isWhitespace ? " " : $0 })
-                return MetricSample("\(kind)_finding_\(place + 1)", .text(start + name + line))
-            }
-        } + incidentSamples
+        standingWarnings.flatMap { samples(of: $0.all, kind: $0.kind) } + incidentSamples
+    }
+
+    func samples(of all: [StandingWarning], kind: String) -> [MetricSample] {
+        func line(_ text: String) -> String { String(text.map { $0.isWhitespace ? " " : $0 }) }
+        let told = (all.filter(\.isError) + all.filter { !$0.isError }).prefix(Replica.toldCountMax)
+        return zip(1..., told).flatMap { number, warning in
+            // Some monitors refuse all of `mntr` if a value does not begin with a letter or digit.
+            let start = warning.isError ? "error: " : "warning: "
+            let name = warning.znode.map { publicName(of: $0) + " " } ?? ""
+            let text = start + name + line(warning.text)
+            let finding = MetricSample("\(kind)_finding_\(number)", .text(text))
+            guard let folder = warning.folder else { return [finding] }
+            return [finding, MetricSample("\(kind)_folder_\(number)", .text("in " + line(folder)))]
+        }
     }
 
     /// The last fault that is over; it counts as no warning.

@@ -134,18 +134,31 @@ final class ServerDisk: ReplicaDisk {
     }
     func abandonSnapshot() { snapshots.abandon() }
 
+    func mark(committed zxid: Zxid) {
+        if succession == nil { snapshots.mark(committed: zxid) }
+    }
+
+    func relabel(
+        _ history: FormerHistory, as label: FormerHistory.Label
+    ) throws(StorageError) -> FormerHistory {
+        snapshots.settle()
+        return try directories.relabel(history, as: label, in: fileSystem)
+    }
+
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, aside: String?
-    ) throws(StorageError) {
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer,
+        keepingFormerAs label: FormerHistory.Label
+    ) throws(StorageError) -> FormerHistory? {
         // The new tree can be larger than the one for which there is room.
         keeper?.check()
         try settle()
         let place = try placeOfNewHistory()
-        let file = try snapshots.write(zxid, body, trailer, in: place)
         guard let succession, place != directories else {
-            return try directories.keepOnlySnapshot(
-                file, in: fileSystem, isNotingZxid: recovery.isNotingZxids, aside: aside)
+            return try directories.replaceHistory(
+                keepingFormerAs: label, in: fileSystem, isNotingZxid: recovery.isNotingZxids
+            ) { () throws(StorageError) in try snapshots.write(zxid, body, trailer, in: place) }
         }
+        _ = try snapshots.write(zxid, body, trailer, in: place)
         // Nothing is queued, so no thread uses the former directories.
         let promised = try epochs.stored().accepted
         directories = place
@@ -154,6 +167,7 @@ final class ServerDisk: ReplicaDisk {
         snapshots.move(to: place)
         log.replace(
             by: TransactionLog(in: place.logs, of: fileSystem, options: succession.options))
+        return nil
     }
 
     private func placeOfNewHistory() throws(StorageError) -> DataDirectories {

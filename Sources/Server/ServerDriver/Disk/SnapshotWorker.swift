@@ -104,6 +104,10 @@ final class SnapshotWorker: @unchecked Sendable {
         return try whole.finish(trailer)
     }
 
+    func mark(committed zxid: Zxid) {
+        pool.submit { [self] _ in CommitMark(directories, in: fileSystem).write(zxid) }
+    }
+
     func abandon() {
         pool.submit { [self] _ in discard() }
     }

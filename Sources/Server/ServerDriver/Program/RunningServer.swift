@@ -174,6 +174,7 @@ final class RunningServer {
 
     private func watchFiles(_ host: ReplicaHost) {
         watchDisks(host)
+        watchHistories(host)
         watchCertificates(host)
         offerReloads(host)
     }
@@ -211,6 +212,7 @@ final class RunningServer {
         recovery.isCreatingDatabase = configuration.createsDatabase
         recovery.isTrustingEmpty = configuration.trustsEmptySnapshot
         recovery.isNotingZxids = isNoting
+        recovery.keepsTornEnds = guest == nil
         recovery.recentCountMax = configuration.committedLogCountMax
         recovery.recentSizeMax = configuration.isStandalone ? 0 : memory.recent
         let disk = ServerDisk(

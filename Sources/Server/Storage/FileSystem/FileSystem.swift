@@ -1,3 +1,5 @@
+import AviaryJute
+
 /// The file system as the storage uses it.
 ///
 /// The simulator can replace it.
@@ -20,12 +22,43 @@ package protocol FileSystem: AnyObject, Sendable {
     func rename(_ path: String, to newPath: String) throws(StorageError)
     /// Removes a file.
     func remove(_ path: String) throws(StorageError)
+    /// Gives a file a second name, or else makes a copy under that name; the name must be free.
+    func link(_ path: String, to newPath: String) throws(StorageError)
+    /// Removes an empty directory.
+    func removeDirectory(_ path: String) throws(StorageError)
     /// Makes a directory and its missing parents; does nothing if it exists.
     func makeDirectory(_ path: String) throws(StorageError)
     /// Makes the names in a directory durable.
     func syncDirectory(_ path: String) throws(StorageError)
     /// Returns how many more bytes fit on the disk of `path`.
     func freeSpace(at path: String) throws(StorageError) -> Int64
+}
+
+extension FileSystem {
+    /// Makes a copy.
+    package func link(_ path: String, to newPath: String) throws(StorageError) {
+        try copy(0..<size(of: path), of: path, to: newPath)
+    }
+
+    /// Refuses: only a server removes directories in this way.
+    package func removeDirectory(_ path: String) throws(StorageError) {
+        throw StorageError(.refused, "cannot be removed from here", path: path)
+    }
+
+    /// Writes a header and a part of one file into a new one, and syncs its content.
+    func copy(
+        _ bytes: Range<Int64>, of path: String, to newPath: String, after header: [UInt8] = []
+    ) throws(StorageError) {
+        let (source, target) = (try open(path, .read), try open(newPath, .replace))
+        var (piece, size): ([UInt8], Int64) = (header, 0)
+        for offset in stride(from: bytes.lowerBound, to: bytes.upperBound, by: 1 << 20) {
+            piece += try source.read(
+                at: offset, count: Int(min(1 << 20, bytes.upperBound - offset)))
+            try target.write(piece.rawSpan, at: size)
+            (piece, size) = ([], size + Int64(piece.count))
+        }
+        try target.sync()
+    }
 }
 
 /// The way to open a file.

@@ -79,6 +79,24 @@ package final class POSIXFileSystem: FileSystem {
         }
     }
 
+    /// Makes a hard link; on a file system that has none, or forbids this one, makes a copy.
+    package func link(_ path: String, to newPath: String) throws(StorageError) {
+        guard unsafe linkat(AT_FDCWD, path, AT_FDCWD, newPath, AT_SYMLINK_FOLLOW) != 0 else {
+            return
+        }
+        guard errno != EEXIST else {
+            throw StorageError(errno: EEXIST, "cannot be created", path: newPath)
+        }
+        try copy(0..<size(of: path), of: path, to: newPath)
+    }
+
+    /// Removes an empty directory.
+    package func removeDirectory(_ path: String) throws(StorageError) {
+        guard unsafe rmdir(path) == 0 else {
+            throw StorageError(errno: errno, "cannot be removed", path: path)
+        }
+    }
+
     /// Makes a directory and its missing parents; durable on return.
     package func makeDirectory(_ path: String) throws(StorageError) {
         if try exists(path) { return }

@@ -44,11 +44,15 @@ package enum Recovery {
         }
         try requireWhole(check, directories, fileSystem, &report)
         report.differsFrom = check.differsFrom
+        report.committed = CommitMark(directories, in: fileSystem).read()
         if !report.wasEmpty || options.isCreatingDatabase || hasMarker {
             report.lastZxid = check.last
         }
         guard options.isRepairing else { return report }
 
+        for repair in report.repairs where repair.offset > 0 && options.keepsTornEnds {
+            try directories.setAside(repair, after: check.last, in: fileSystem)
+        }
         try repair(report.repairs, fileSystem)
         // With a first snapshot, logs need the permission to trust them only once. It is written
         // after the replay, because the permission does not apply to unreadable logs.

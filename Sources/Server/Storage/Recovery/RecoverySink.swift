@@ -45,6 +45,8 @@ package struct RecoveryOptions: Sendable {
     /// If so, it cuts off the incomplete end after a crash, and writes the first snapshot of a new
     /// database.
     package var isRepairing = true
+    /// Whether the bytes that the recovery cuts off go into a `FormerHistory`.
+    package var keepsTornEnds = false
     /// Whether the last transaction is added to the `KnownZxids`.
     package var isNotingZxids = false
     /// How many of the last transactions are kept for learners (`zookeeper.commitLogCount`).
@@ -64,6 +66,8 @@ package struct RecoveryReport: Equatable, Sendable {
     ///
     /// A server without a database neither votes nor can be elected.
     package var lastZxid = Zxid.none
+    /// The transaction of the `CommitMark`; the log may end before it.
+    package var committed = Zxid.zero
     /// Whether the directories held neither a snapshot nor a log.
     package var wasEmpty = false
     /// The number of replayed transactions.

@@ -7,9 +7,12 @@ package import AviaryRecords
 /// The result of an order to go back to a transaction.
 package enum TruncationOutcome: Equatable, Sendable {
     /// The disk holds exactly the history up to that transaction. Read the database again from it.
-    case truncated
-    /// No snapshot is old enough, or the log does not hold the transaction. Nothing was changed:
-    /// discard the database in memory, and ask the leader for a snapshot.
+    ///
+    /// The value is the history from before; nil if it had nothing more.
+    case truncated(former: FormerHistory?)
+    /// No snapshot is old enough, the log does not hold the transaction, or the cut would damage a
+    /// former history. Nothing was changed: discard the database in memory, and ask the leader
+    /// for a snapshot.
     case needsSnapshot
 }
 
@@ -33,7 +36,18 @@ extension DataDirectories {
         let logFiles = try DataFile.list(.log, in: logs, of: fileSystem)
         let cut = try findCut(after: target, logFiles, in: fileSystem)
         guard base.zxid == target || cut.last == target else { return .needsSnapshot }
+        let end = try cut.place.flatMap { place throws(StorageError) in
+            try LogEnd(place.file, from: place.offset, in: fileSystem)
+        }
+        if let end, try !isSafeToCut(end, logFiles, in: fileSystem) { return .needsSnapshot }
 
+        let files =
+            snapshotFiles.filter { $0.zxid >= base.zxid }
+            + DataFile.holding(from: base.zxid.next, of: logFiles)
+        var former: FormerHistory?
+        if end != nil || files.contains(where: { $0.zxid > target }), !Mutant.cutEndDeleted.isOn {
+            former = try setAside(files, end: end, as: .init(.cut, target), in: fileSystem)
+        }
         try KnownZxids(beside: snapshots, in: fileSystem).keep(through: target)
         // Remove the snapshots first: while the log is complete, each of them belongs to the old
         // history.
@@ -49,7 +63,21 @@ extension DataDirectories {
             try file.truncate(to: place.offset)
             try file.sync()
         }
-        return .truncated
+        return .truncated(former: former)
+    }
+
+    /// Returns whether the end of a log can become a file of its own, and the log can be cut in place.
+    ///
+    /// A former history shares the log with the server. The new one gets the end, but no earlier one does.
+    private func isSafeToCut(
+        _ end: LogEnd, _ logFiles: [DataFile], in fileSystem: any FileSystem
+    ) throws(StorageError) -> Bool {
+        guard !logFiles.contains(where: { $0.name == end.name }) else { return false }
+        for history in try FormerHistory.list(self, in: fileSystem)
+        where try fileSystem.exists(history.logs + end.source.dropFirst(logs.count)) {
+            return Mutant.sharedLogCut.isOn
+        }
+        return true
     }
 
     /// Removes all history except for the snapshot `kept`, which must be durable already.
@@ -59,10 +87,8 @@ extension DataDirectories {
     /// had, and to fall back on an old snapshot would leave a gap.
     ///
     /// `isNotingZxid`: the zxid of the snapshot is added to the `KnownZxids`.
-    /// `aside`: a folder beside the old files, into which they move; with nil they are deleted.
     package func keepOnlySnapshot(
-        _ kept: DataFile, in fileSystem: any FileSystem, isNotingZxid: Bool = false,
-        aside: String? = nil
+        _ kept: DataFile, in fileSystem: any FileSystem, isNotingZxid: Bool = false
     ) throws(StorageError) {
         guard try SnapshotProbe.isPlausible(kept, in: fileSystem) else {
             throw StorageError(
@@ -72,30 +98,20 @@ extension DataDirectories {
             .filter { $0.name != kept.name }
         let known = KnownZxids(beside: snapshots, in: fileSystem)
         try known.keep(through: .zero)
+        try CommitMark(self, in: fileSystem).remove()
         // Remove the log first. While the old history has a snapshot later than the new one, the
         // rest of the log would continue that snapshot, and leave a gap after the new one.
-        try removeFromTheEnd(
-            DataFile.list(.log, in: logs, of: fileSystem), aside: aside, in: fileSystem)
-        for file in others { try remove(file, aside: aside, in: fileSystem) }
+        try removeFromTheEnd(DataFile.list(.log, in: logs, of: fileSystem), in: fileSystem)
+        for file in others { try fileSystem.remove(file.path) }
         try fileSystem.syncDirectory(snapshots)
         if isNotingZxid { known.add(kept.zxid) }
     }
 
-    private func remove(
-        _ file: DataFile, aside: String?, in fileSystem: any FileSystem
-    ) throws(StorageError) {
-        guard let aside else { return try fileSystem.remove(file.path) }
-        let folder = "\(file.directory)/\(aside)"
-        if try !fileSystem.exists(folder) { try fileSystem.makeDirectory(folder) }
-        try fileSystem.rename(file.path, to: "\(folder)/\(file.name)")
-        try fileSystem.syncDirectory(folder)
-    }
-
     private func removeFromTheEnd(
-        _ files: [DataFile], aside: String? = nil, in fileSystem: any FileSystem
+        _ files: [DataFile], in fileSystem: any FileSystem
     ) throws(StorageError) {
         for file in files.reversed() {
-            try remove(file, aside: aside, in: fileSystem)
+            try fileSystem.remove(file.path)
             // Sync after each removal, because a directory may not keep the order of its changes.
             try fileSystem.syncDirectory(file.directory)
         }
@@ -126,5 +142,20 @@ extension DataDirectories {
             cut.place = (file, torn.offset)
         }
         return cut
+    }
+}
+
+extension LogEnd {
+    /// Takes the records of a log from an offset on; nil if there is none.
+    fileprivate init?(
+        _ log: DataFile, from offset: Int64, in fileSystem: any FileSystem
+    ) throws(StorageError) {
+        var reader = try LogFileReader(log, in: fileSystem)
+        guard let first = try reader.zxid(at: offset) else { return nil }
+        var end = offset
+        while case .record(let record) = try reader.record(at: end) { end = record.end }
+        self.init(
+            source: log.path, bytes: offset..<end, name: DataFile(.log, first, in: "").name,
+            header: LogFormat.header)
     }
 }

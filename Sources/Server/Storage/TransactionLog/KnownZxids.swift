@@ -58,7 +58,7 @@ package struct KnownZxids: Sendable {
         try AtomicFile.write(zxids.flatMap(Self.line), to: path, in: fileSystem)
     }
 
-    private static func line(_ zxid: Zxid) -> [UInt8] {
+    static func line(_ zxid: Zxid) -> [UInt8] {
         let digits = Array(zxid.hex.utf8) + [UInt8(ascii: "\n")]
         return [UInt8](repeating: UInt8(ascii: "0"), count: lineSize - digits.count) + digits
     }

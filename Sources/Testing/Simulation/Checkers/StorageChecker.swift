@@ -51,6 +51,11 @@ final class StorageChecker {
         }
     }
 
+    /// Checks the label of a former history: without slips, no leader lacks a committed transaction.
+    func setAside(_ server: ServerID, as label: FormerHistory.Label) {
+        if label.kind == .diverged { fail("S24: \(server) takes its history for diverged") }
+    }
+
     /// Forgets the epochs of a server that has received an empty disk.
     func replaced(_ server: ServerID) { epochs[server] = nil }
 

@@ -49,6 +49,7 @@ extension CrashPoint {
                 (.other, [.syncDirectory]),
             ]
         ),
+        (.settingAside, [(.former, replacing + [.makeDirectory, .syncDirectory])]),
         (.purging, [(.log, [.remove]), (.snapshot, [.remove]), (.other, [.syncDirectory])]),
         (
             .reconfiguring,
@@ -69,7 +70,7 @@ extension CrashPoint {
         guard step == .remove else { return false }
         switch content {
         case .acceptedEpoch, .currentEpoch, .configuration, .backup, .members: return true
-        case .log, .snapshot, .proposal, .other: return false
+        case .log, .snapshot, .proposal, .former, .other: return false
         }
     }
 

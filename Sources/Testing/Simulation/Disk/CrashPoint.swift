@@ -13,6 +13,8 @@ package struct CrashPoint: Hashable, Sendable, CustomStringConvertible {
         case configuration, backup
         /// The dynamic files next to zoo.cfg: the current members, and the proposed ones.
         case members, proposal
+        /// A former history with its folder, and the mark of commits.
+        case former
         /// Directories and all other files.
         case other
 
@@ -23,7 +25,7 @@ package struct CrashPoint: Hashable, Sendable, CustomStringConvertible {
         var isOfMembers: Bool {
             switch self {
             case .configuration, .backup, .members, .proposal: true
-            case .log, .snapshot, .acceptedEpoch, .currentEpoch, .other: false
+            case .log, .snapshot, .acceptedEpoch, .currentEpoch, .former, .other: false
             }
         }
     }
@@ -44,6 +46,8 @@ package struct CrashPoint: Hashable, Sendable, CustomStringConvertible {
         case saving
         /// Removing transactions that the leader does not have.
         case truncating
+        /// Making or removing a former history, within any other activity.
+        case settingAside
         /// Writing an epoch file.
         case promising
         /// Removing files that no restart needs.
@@ -84,6 +88,8 @@ extension CrashPoint.Content {
         ("acceptedEpoch".utf8, .acceptedEpoch), ("currentEpoch".utf8, .currentEpoch),
         ("zoo.cfg.bak".utf8, .backup), ("zoo.cfg.dynamic.next".utf8, .proposal),
         ("zoo.cfg.dynamic.".utf8, .members), ("zoo.cfg".utf8, .configuration),
+        ("cut-".utf8, .former), ("diverged-".utf8, .former), ("differing-".utf8, .former),
+        ("committedZxid".utf8, .former),
     ]
 
     /// Returns the kind of a file from its name.
@@ -92,6 +98,8 @@ extension CrashPoint.Content {
         // characters.
         let cut = path.utf8.lastIndex(of: UInt8(ascii: "/"))
         let name = path.utf8[(cut.map(path.utf8.index(after:)) ?? path.startIndex)...]
-        self = Self.beginnings.first { name.starts(with: $0.name) }?.content ?? .other
+        let isBelowFolder = path.utf8.count { $0 == UInt8(ascii: "/") } > 3
+        let named = Self.beginnings.first { name.starts(with: $0.name) }?.content
+        self = isBelowFolder ? .former : named ?? .other
     }
 }

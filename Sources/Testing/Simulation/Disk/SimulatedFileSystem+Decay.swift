@@ -28,7 +28,7 @@ extension SimulatedFileSystem {
             case .snapshot, .acceptedEpoch, .currentEpoch:
                 exposures.append(
                     Exposure(path: path, content: content, range: 0..<bytes.count))
-            case .configuration, .backup, .members, .proposal, .other: break
+            case .configuration, .backup, .members, .proposal, .former, .other: break
             }
         }
         return exposures

@@ -28,17 +28,17 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     }
 
     /// A change of names, which survives completely or not at all.
-    private struct NameChange {
+    struct NameChange {
         let directory: String
         let names: [(path: String, file: Int?)]
     }
 
-    private var files: [Int: SimulatedFile] = [:]
-    private var names: [String: Int] = [:]
-    private var syncedNames: [String: Int] = [:]
-    private var pendingNames: [NameChange] = []
-    private var directories: Set<String> = ["/"]
-    private var nextFile = 0
+    var files: [Int: SimulatedFile] = [:]
+    var names: [String: Int] = [:]
+    var syncedNames: [String: Int] = [:]
+    var pendingNames: [NameChange] = []
+    var directories: Set<String> = ["/"]
+    var nextFile = 0
     private var fault: (countdown: Int, fault: Fault)?
     /// The power fails at the next change of this kind.
     private var deadly: CrashPoint?
@@ -94,11 +94,16 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     /// Returns a copy of the disk, as it would be after a power failure now.
     func remains(seed: UInt64) -> SimulatedFileSystem {
         let copy = SimulatedFileSystem()
-        copy.files = files.mapValues { SimulatedFile(copying: $0) }
-        (copy.names, copy.syncedNames, copy.pendingNames) = (names, syncedNames, pendingNames)
-        (copy.directories, copy.nextFile) = (directories, nextFile)
-        copy.crash(seed: seed)
+        copy.become(self, seed: seed)
         return copy
+    }
+
+    /// Replaces the disk by a copy of another one, as that would be after a power failure now.
+    func become(_ other: SimulatedFileSystem, seed: UInt64) {
+        files = other.files.mapValues { SimulatedFile(copying: $0) }
+        (names, syncedNames, pendingNames) = (other.names, other.syncedNames, other.pendingNames)
+        (directories, nextFile) = (other.directories, other.nextFile)
+        crash(seed: seed)
     }
 
     /// Replaces the disk by an empty one.
@@ -230,7 +235,8 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
         digest.add(step.rawValue.utf8)
         digest.add(path.utf8)
         guard deadly != nil || fault != nil || notesChanges else { return false }
-        let point = CrashPoint(step, CrashPoint.Content(of: path), activity)
+        let content = CrashPoint.Content(of: path)
+        let point = CrashPoint(step, content, content == .former ? .settingAside : activity)
         if notesChanges { changes.insert(point) }
         if let deadly, deadly.covers(point) {
             self.deadly = nil
@@ -282,118 +288,4 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
 
     /// Whether one of the next changes may fail.
     var mayFail: Bool { fault != nil || capacity != nil }
-
-    // MARK: FileSystem
-
-    /// Returns the names in a directory, sorted.
-    package func list(_ directory: String) throws(StorageError) -> [String] {
-        try checkPower(directory)
-        guard directories.contains(directory) else { throw Self.missing(directory) }
-        return names.keys.filter { Self.parent(of: $0) == directory }
-            .map { String($0.dropFirst(directory == "/" ? 1 : directory.count + 1)) }.sorted()
-    }
-
-    /// Returns whether a file or directory exists.
-    package func exists(_ path: String) throws(StorageError) -> Bool {
-        try checkPower(path)
-        return names[path] != nil || directories.contains(path)
-    }
-
-    /// Returns the size of a file in bytes.
-    package func size(of path: String) throws(StorageError) -> Int64 {
-        try open(path, .read).size()
-    }
-
-    /// Opens a file.
-    package func open(_ path: String, _ mode: OpenMode) throws(StorageError) -> any FileHandle {
-        try checkPower(path)
-        if mode == .replace || mode == .privately && names[path] == nil {
-            try replace(path)
-        }
-        guard let number = names[path], let file = files[number] else { throw Self.missing(path) }
-        return SimulatedFileHandle(self, file, path: path)
-    }
-
-    private func replace(_ path: String) throws(StorageError) {
-        guard directories.contains(Self.parent(of: path)) else { throw Self.missing(path) }
-        let losesPower = try willChange(.create, path)
-        if let file = names[path] {
-            files[file]?.apply(.truncate(size: 0))
-        } else {
-            files[nextFile] = SimulatedFile()
-            rename([(path, nextFile)], in: Self.parent(of: path))
-            nextFile += 1
-        }
-        try changed(path, losesPower)
-    }
-
-    /// Renames a file.
-    package func rename(_ path: String, to newPath: String) throws(StorageError) {
-        guard let file = names[path] else { throw Self.missing(path) }
-        let losesPower = try willChange(.rename, path)
-        rename([(path, nil), (newPath, file)], in: Self.parent(of: newPath))
-        try changed(path, losesPower)
-    }
-
-    /// Removes a file.
-    package func remove(_ path: String) throws(StorageError) {
-        try checkPower(path)
-        guard names[path] != nil else { throw Self.missing(path) }
-        let losesPower = try willChange(.remove, path)
-        rename([(path, nil)], in: Self.parent(of: path))
-        try changed(path, losesPower)
-    }
-
-    /// Creates a directory and its parents; they are durable at once.
-    package func makeDirectory(_ path: String) throws(StorageError) {
-        if try exists(path) { return }
-        let losesPower = try willChange(.makeDirectory, path)
-        if !losesPower {
-            var directory = path
-            while directories.insert(directory).inserted { directory = Self.parent(of: directory) }
-        }
-        try changed(path, losesPower)
-    }
-
-    /// Makes the changes of names in a directory durable.
-    package func syncDirectory(_ path: String) throws(StorageError) {
-        let losesPower = try willChange(.syncDirectory, path)
-        try changed(path, losesPower)
-        for change in pendingNames where change.directory == path {
-            Self.apply(change, to: &syncedNames)
-        }
-        pendingNames.removeAll { $0.directory == path }
-        if pendingNames.isEmpty {
-            // No crash can restore files without a name now.
-            let linked = Set(names.values)
-            files = files.filter { linked.contains($0.key) }
-        }
-    }
-
-    /// Returns the number of bytes that can still be written.
-    package func freeSpace(at path: String) throws(StorageError) -> Int64 {
-        try checkPower(path)
-        return room
-    }
-
-    private func rename(_ changes: [(path: String, file: Int?)], in directory: String) {
-        let change = NameChange(directory: directory, names: changes)
-        Self.apply(change, to: &names)
-        pendingNames.append(change)
-    }
-
-    private static func apply(_ change: NameChange, to names: inout [String: Int]) {
-        for (path, file) in change.names { names[path] = file }
-    }
-
-    private static func parent(of path: String) -> String {
-        guard let cut = path.utf8.lastIndex(of: UInt8(ascii: "/")), cut != path.startIndex else {
-            return "/"
-        }
-        return String(path[..<cut])
-    }
-
-    private static func missing(_ path: String) -> StorageError {
-        StorageError(.notFound, "is not there", path: path)
-    }
 }

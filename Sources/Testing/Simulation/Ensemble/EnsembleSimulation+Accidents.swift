@@ -37,6 +37,8 @@ extension EnsembleSimulation {
         guard let lost = server.disk?.takeLoss() else { return }
         count("loss noticed")
         server.lost = max(server.lost, lost)
-        if !server.isDecaying { fail("S18: server \(server.id) misses files, but has lost none") }
+        if !server.isDecaying, slips == nil {
+            fail("S18: server \(server.id) misses files, but has lost none")
+        }
     }
 }

@@ -29,6 +29,7 @@ extension EnsembleSimulation {
     /// Lets a steady writer act, and schedules its next write.
     func write(_ number: Int) {
         guard !isCalm else { return }
+        slips?.depositor.act()
         if quietUntil <= now { sickness?.writers[number].act() }
         queue.schedule(.writer(number), at: now + SteadyWriter.interval)
     }

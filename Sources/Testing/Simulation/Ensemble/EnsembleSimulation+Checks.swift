@@ -8,7 +8,7 @@ import ServerCore
 extension EnsembleSimulation {
     /// Checks the bytes that a server sends to another one.
     func check(_ bytes: [UInt8], _ end: SimulatedNetwork.End, _ host: Int) {
-        guard let disk = servers[host].disk, let to = network.host(at: end.opposite),
+        guard slips == nil, let disk = servers[host].disk, let to = network.host(at: end.opposite),
             to < servers.count
         else { return }
         let servers = servers
@@ -43,6 +43,7 @@ extension EnsembleSimulation {
 
     /// Checks a server that has performed effects.
     func look(at replica: Replica, _ host: Int) {
+        guard slips == nil else { return }
         let server = servers[host]
         if let reason = storageChecker.failure { fail(reason) }
         if replica.metrics[.digestMismatchesCount] > 0, sickness?.damaged != host {

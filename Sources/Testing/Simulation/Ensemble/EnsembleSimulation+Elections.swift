@@ -39,7 +39,7 @@ extension EnsembleSimulation {
 
     /// Fails if a line says that the server has left its leader, and there was no reason.
     private func judge(_ text: String, _ host: Int) {
-        guard text.contains(QuorumPeer.silentLeaderText) else { return }
+        guard slips == nil, text.contains(QuorumPeer.silentLeaderText) else { return }
         count("silent leader replaced")
         if network.isImpaired { impairedUntil = now + Self.aftermath }
         let leader = servers.first {

@@ -33,7 +33,8 @@ extension EnsembleSimulation {
             let disk = try SimulatedReplicaDisk(
                 server.fileSystem, server: server.id, durable: server.durable,
                 isNew: !server.hasLostData, preallocationMax: preallocationMax,
-                checker: storageChecker, isNotingZxids: losesFiles)
+                checker: slips == nil ? storageChecker : nil, isNotingZxids: losesFiles)
+            disk.purgesItself = slips == nil
             server.membership = server.files.committed
             server.proposed = server.files.proposed
             let replica = Replica(

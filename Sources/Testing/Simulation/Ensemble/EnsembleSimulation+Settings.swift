@@ -33,6 +33,9 @@ extension EnsembleSimulation {
         }
         var settings = ReplicaSettings(
             server: server.id, quorum: quorum, membership: server.files.committed)
+        if slips?.standalone == server.id {
+            (settings.quorum, settings.membership) = (nil, Membership(version: 0, members: []))
+        }
         settings.keys.reconfigEnabled = isReconfiguring
         settings.keys.standaloneEnabled = false
         settings.access.skipsACLs = true

@@ -91,6 +91,8 @@ package final class EnsembleSimulation {
     private(set) var holders: LockHolders?
     /// The partial faults, in place of all others; nil in most runs.
     private(set) var sickness: Sickness?
+    /// The operator who wipes disks, in place of all faults and clients; nil in most runs.
+    private(set) var slips: Slips?
     /// The losses of disks that are only imagined; nil in most runs.
     private let disasters: Disasters?
     /// Whether servers lose whole files in this run; only then do they keep their `KnownZxids`.
@@ -126,7 +128,8 @@ package final class EnsembleSimulation {
         limits: RunLimits = RunLimits(), powerGoesAt: CrashPoint? = nil, isTraced: Bool = false,
         naming: ServerNaming = .plain, operator admin: (any SimulatedOperator)? = nil,
         guestCount: Int = 0, hasDisasters: Bool = false, losesFiles: Bool = false,
-        hasLockHolders: Bool = false, movesLeader: Bool = false, isSick: Bool = false
+        hasLockHolders: Bool = false, movesLeader: Bool = false, isSick: Bool = false,
+        hasSlips: Bool = false
     ) {
         self.seed = seed
         self.powerGoesAt = powerGoesAt
@@ -147,7 +150,8 @@ package final class EnsembleSimulation {
         let voters = admin == nil ? [3, 3, 3, 5][random.below(4)] : 3
         let observers = admin == nil ? [0, 0, 1][random.below(3)] : 0
         self.isReconfiguring =
-            admin != nil || movesLeader || (isSick ? seed % 5 < 3 : random.chance(1, in: 2))
+            admin != nil || movesLeader
+            || !hasSlips && (isSick ? seed % 5 < 3 : random.chance(1, in: 2))
         let spares = admin != nil ? 9 : isReconfiguring && !isSick ? random.number(0...2) : 0
         let members = (1...voters + observers).map { number in
             naming.member(number, number <= voters ? .participant : .observer)
@@ -185,6 +189,7 @@ package final class EnsembleSimulation {
         addClients()
         if hasLockHolders { holders = LockHolders(self, random: SeededGenerator(seed: ~seed)) }
         if isSick { sickness = Sickness(self, random: SeededGenerator(seed: ~seed)) }
+        if hasSlips { slips = Slips(self, random: SeededGenerator(seed: ~seed)) }
         if guestCount > 0 {
             guests = RecipeGuests(self, count: guestCount, random: SeededGenerator(seed: ~seed))
         }
@@ -210,6 +215,10 @@ package final class EnsembleSimulation {
 
     /// Executes the run; returns nil if it was successful, otherwise the first failure.
     package func run() -> String? {
+        if let slips {
+            slips.run()
+            return failure
+        }
         for host in servers.indices where admin == nil || servers[host].isKnown {
             queue.schedule(.start(host: host), at: random.number(0...startTime))
         }
@@ -320,6 +329,7 @@ package final class EnsembleSimulation {
             deliverToServer(event, at: end, to: host)
         } else if host >= LockHolders.firstHost {
             holders?.received(event, at: end, host: host)
+            slips?.depositor.received(event, at: end)
             sickness?.writers[host - SteadyWriter.firstHost].received(event, at: end)
         } else if host >= RecipeGuests.firstHost {
             guests?.received(event, at: end, host: host)
@@ -334,42 +344,11 @@ package final class EnsembleSimulation {
             wallMilliseconds: 1_700_000_000_000 + now / 1000 + servers[host].clockError)
     }
 
-    /// The checksum of everything that the servers and clients have done.
-    package var digest: UInt64 {
-        var all = network.digest
-        for server in servers { all.add(Int64(bitPattern: server.fileSystem.digest.value)) }
-        return all.value
-    }
-    /// The simulated time so far, in microseconds.
-    package var elapsed: Int64 { now }
-    /// The faults of the run, with their times in microseconds.
-    package var faults: [(number: Int, fault: Fault, time: Int64)] { schedule.history }
-    /// The number of faults, including those that were left out.
-    package var faultCount: Int { schedule.count }
-    /// The number of client operations.
-    package var operationCount: Int { operationTotal }
-    /// The highest number of snapshot files on any disk.
-    package var snapshotCount: Int {
-        servers.map { $0.fileSystem.fileCount(.snapshot) }.max() ?? 0
-    }
-    /// Records the places of all changes of disks in `changes`.
-    package func noteChanges() {
-        for server in servers { server.fileSystem.notesChanges = true }
-    }
-    /// The recorded places at which disks were changed.
-    package var changes: Set<CrashPoint> {
-        servers.reduce(into: []) { $0.formUnion($1.fileSystem.changes) }
-    }
-    /// The crash points at which the power of a disk failed, and how often.
-    package var powerLosses: [CrashPoint: Int] {
-        servers.reduce(into: [:]) { $0.merge($1.fileSystem.powerLosses) { $0 + $1 } }
-    }
-
     func fail(_ reason: String) {
         if failure == nil {
             let usual =
                 losesFiles
-                ? "files"
+                ? slips == nil ? "files" : "slips"
                 : admin == nil ? "ensemble" : admin is SupervisedRepairs ? "repairs" : "planned"
             let kind =
                 disasters != nil

@@ -23,6 +23,10 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     /// one.
     private(set) var refusedTruncationCount = 0
     private(set) var truncationCount = 0
+    /// How often a snapshot has replaced the history.
+    private(set) var savedCount = 0
+    /// Whether old files are removed without a call of `purge`.
+    var purgesItself = true
     /// The last transaction that is durable.
     private(set) var durable = Zxid.none
     /// The epochs in the epoch files, and the epoch before the current one.
@@ -131,6 +135,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         options.recentCountMax = 20
         options.isCreatingDatabase = isNew
         options.isNotingZxids = isNotingZxids
+        options.keepsTornEnds = true
         let report: RecoveryReport
         do throws(StorageError) {
             report = try Recovery.run(directories, in: fileSystem, options: options, into: &sink)
@@ -258,6 +263,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     static let snapshotCountMax = 8
 
     private func purgeIfMany() {
+        guard purgesItself else { return }
         if fileSystem.fileCount(.snapshot) > SimulatedReplicaDisk.snapshotCountMax { purge() }
     }
 
@@ -321,20 +327,40 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, aside: String?
-    ) throws(StorageError) {
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer,
+        keepingFormerAs label: FormerHistory.Label
+    ) throws(StorageError) -> FormerHistory? {
         try flush()
         fileSystem.activity = .saving
         defer { fileSystem.activity = nil }
         log.reset()
         takenBackTo = nil
         durable = min(durable, zxid)
-        var writer = try SnapshotFileWriter(zxid, in: directories.snapshots, of: fileSystem)
-        for slice in body { try writer.append(slice) }
-        let file = try writer.finish(trailer)
-        try directories.keepOnlySnapshot(
-            file, in: fileSystem, isNotingZxid: isNotingZxids, aside: aside)
+        checker?.setAside(server, as: label)
+        let former = try directories.replaceHistory(
+            keepingFormerAs: label, in: fileSystem, isNotingZxid: isNotingZxids
+        ) { () throws(StorageError) in
+            var writer = try SnapshotFileWriter(zxid, in: directories.snapshots, of: fileSystem)
+            for slice in body { try writer.append(slice) }
+            return try writer.finish(trailer)
+        }
         durable = zxid
+        savedCount += 1
+        return former
+    }
+
+    func relabel(
+        _ history: FormerHistory, as label: FormerHistory.Label
+    ) throws(StorageError) -> FormerHistory {
+        checker?.setAside(server, as: label)
+        return try directories.relabel(history, as: label, in: fileSystem)
+    }
+
+    /// Writes the mark durably: a file that is never synced would slow down the check of each packet.
+    func mark(committed zxid: Zxid) {
+        let path = CommitMark(directories, in: fileSystem).path
+        fileSystem.rearrange([path: nil])
+        fileSystem.install(CommitMark.content(zxid), at: path)
     }
 
     func sizes() -> (data: Int64, log: Int64) { (0, 0) }

@@ -47,6 +47,7 @@ extension QuorumSimulation {
         case .saveSnapshot(let zxid):
             servers[host].disk.replace(with: servers[host].tree, at: zxid)
             servers[host].isSyncing = false
+        case .keepDivergedHistory: fail("S24: \(id) takes its history for diverged")
         case .readLog(let link, let start, let end):
             servers[host].logReadings[link] = (start, end)
             scheduleLogRead(host, link)

@@ -24,6 +24,8 @@ package struct SimulationRun: Sendable {
         case repairs
         /// Complete servers with partial faults, whose clients must make progress.
         case sickness
+        /// Complete servers whose disks an operator wipes or rolls back, also those of a majority.
+        case slips
     }
 
     /// The result of a run.
@@ -85,15 +87,17 @@ package struct SimulationRun: Sendable {
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
                 counts: simulation.counts)
-        case .ensemble, .planned, .recipes, .locks, .moves, .disasters, .files, .repairs, .sickness:
+        case .ensemble, .planned, .recipes, .locks, .moves, .disasters, .files, .repairs, .sickness,
+            .slips:
             let simulation = EnsembleSimulation(
                 seed: seed, limits: limits, isTraced: isTraced,
                 operator: kind == .planned
                     ? PlannedChange(seed: seed)
                     : kind == .repairs ? SupervisedRepairs(seed: seed) : nil,
                 guestCount: kind == .recipes ? 4 : 0, hasDisasters: kind == .disasters,
-                losesFiles: kind == .files, hasLockHolders: kind == .locks || kind == .moves,
-                movesLeader: kind == .moves, isSick: kind == .sickness)
+                losesFiles: kind == .files || kind == .slips,
+                hasLockHolders: kind == .locks || kind == .moves,
+                movesLeader: kind == .moves, isSick: kind == .sickness, hasSlips: kind == .slips)
             let failure = simulation.run()
             return Report(
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,

@@ -1,0 +1,142 @@
+import AviaryRecords
+import Formats
+import Quorum
+package import Storage
+import Tree
+
+// A server deletes no history when it follows a leader. It sets the files aside, and tells the operator
+// if it knows that they have acknowledged writes which the leader lacks.
+
+/// What a server knows about the histories that it leaves.
+struct FormerHistories {
+    /// The time between two writes of the `CommitMark`, in milliseconds.
+    static let markInterval: Int64 = 500
+
+    /// The histories on the disk that an operator must look at.
+    var alarming: [FormerHistory] = []
+    /// What the last truncation has set aside.
+    var lastCut: FormerHistory?
+    /// The label for the present files, if the next snapshot of a leader must not replace them silently.
+    var label: FormerHistory.Label?
+    /// The top and the end of the tree that a leader's snapshot has replaced in memory.
+    var replaced: (top: TreeTop, last: Zxid)?
+    var marked = Zxid.zero
+    var nextMark = Int64.min
+}
+
+extension Replica {
+    /// Notes on the disk how far the history is committed, if it is time.
+    func markCommits() {
+        guard now.monotonicMilliseconds >= former.nextMark,
+            let zxid = role == .standalone ? lastZxid : peer?.lastSeenCommit,
+            zxid != former.marked, !zxid.isEpochStart
+        else { return }
+        former.marked = zxid
+        former.nextMark = now.monotonicMilliseconds + FormerHistories.markInterval
+        disk.mark(committed: zxid)
+    }
+
+    /// Remembers the top of the tree, before the first part of a leader's snapshot replaces it.
+    func rememberTreeTop() {
+        guard !database.isPartial, let peer else { return }
+        let isExact = database.aheadThrough <= lastZxid
+        let top = isExact ? TreeTop(tree, agreedThrough: peer.agreedThrough) : nil
+        former.replaced = top.map { ($0, peer.lastLogged) }
+    }
+
+    func keepDivergedHistory(last: Zxid, isCut: Bool) throws(StorageError) {
+        let label = FormerHistory.Label(.diverged, last)
+        guard isCut else {
+            former.label = former.label ?? label
+            return
+        }
+        guard let cut = former.lastCut.take() else { return }
+        announce(try disk.relabel(cut, as: label))
+    }
+
+    /// Writes the database to a snapshot, which replaces the history on disk; durable on return.
+    func saveSnapshot(_ zxid: Zxid, keepingFormerAs chosen: FormerHistory.Label? = nil)
+        throws(StorageError)
+    {
+        var label = chosen ?? former.label.take()
+        if let (top, last) = former.replaced.take(), label == nil, top.contradicts(tree) {
+            label = FormerHistory.Label(.diverged, last)
+        }
+        let history: FormerHistory?
+        do throws(StorageError) {
+            history = try disk.saveSnapshot(
+                zxid, body: SnapshotBody(tree, sessions: sessions.sorted),
+                trailer: database.snapshotTrailer,
+                keepingFormerAs: label ?? FormerHistory.Label(.cut, zxid))
+        } catch {
+            throw chosen == nil ? explained(error, isOnlyCopy: label != nil) : error
+        }
+        database.saved(zxid, now)
+        former.marked = .zero
+        if let history { announce(history) }
+    }
+
+    /// Says in an error that the server stays out because it keeps its files.
+    func explained(_ error: StorageError, isOnlyCopy: Bool = false) -> StorageError {
+        guard error.code == .noSpace else { return error }
+        var error = error
+        error.message +=
+            ". This server does not join: the leader's data does not fit beside its own"
+        if isOnlyCopy {
+            error.advice =
+                "its files may be the only copy of acknowledged writes, which the leader lacks. Give "
+                + "it a larger disk, or move its version-2 folders to another disk, and start it again"
+        }
+        return error
+    }
+
+    /// Logs where a history is now, and how it comes back.
+    func announce(_ history: FormerHistory) {
+        let place = history.folders.joined(separator: " and ")
+        let description = settings.description
+        let port =
+            description.clientPort > 0 ? description.clientPort : description.secureClientPort
+        let command =
+            "aviary restore \(ShellWord.quoted(history.snapshots)) --path / --server localhost:\(port)"
+        switch history.label.kind {
+        case .cut: log(.info, "The former files stay in \(place) until old logs are purged")
+        case .replaced:
+            log(
+                .warning,
+                "The files from before the restore stay in \(place) until you delete them. To "
+                    + "bring that tree back: \(command)")
+        case .diverged, .differing:
+            guard !former.alarming.contains(history) else { return }
+            former.alarming.append(history)
+            log(
+                .error,
+                "Server \(settings.server): \(history.sentence). To bring that tree back (--plan "
+                    + "only shows the changes): \(command). If you do not need it, delete the files"
+            )
+        }
+    }
+
+    /// The former histories that this server warns of.
+    package var alarmingHistories: [FormerHistory] { former.alarming }
+
+    /// Takes the former histories on the disk; `known` were the alarming ones before the driver looked.
+    package func examined(histories: [FormerHistory], known: [FormerHistory]) {
+        former.alarming.removeAll { known.contains($0) && !histories.contains($0) }
+        for history in histories where history.isAlarming { announce(history) }
+    }
+
+    var formerHistoryWarnings: [StandingWarning] {
+        former.alarming.map { StandingWarning($0.sentence, isError: true, folder: $0.snapshots) }
+    }
+}
+
+extension FormerHistory {
+    fileprivate var sentence: String {
+        (label.kind == .differing
+            ? "its tree differed from the majority's, and was replaced"
+            : "its history, up to \(label.zxid), had committed transactions that the leader lacks, "
+                + "and was replaced")
+            + ". The former files may be the only copy of acknowledged writes. They are in "
+            + folders.joined(separator: " and ")
+    }
+}

@@ -1,0 +1,144 @@
+import AviaryRecords
+import Quorum
+import ServerCore
+import Storage
+
+// Each run begins with one slip whose right end is known: the data is served, or a server raises the
+// alarm and keeps it. Server 1 has the data.
+
+extension Slips {
+    /// The voters other than server 1 that are just a majority.
+    private var majority: [Int] { Array(1...ensemble.membership.voters.count / 2 + 1) }
+    private var first: SimulatedServer { ensemble.servers[0] }
+
+    func open() {
+        switch ensemble.seed % 6 {
+        case 0: rollBackBeforeElection()
+        case 1: wipeMajority(writing: false)
+        case 2: wipeMajority(writing: true)
+        case 3: growStandalone()
+        case 4: keepOneServer()
+        default: rollBackTwice()
+        }
+        settle(hosts)
+    }
+
+    /// Lets the client write until it has more acknowledgements, and the servers catch up.
+    private func write(rest: Int64 = 100_000) {
+        let goal = depositor.acknowledged.count + random.number(1...12)
+        depositor.isActive = true
+        for _ in 0..<200 where depositor.acknowledged.count < goal { pass(50_000) }
+        depositor.isActive = false
+        pass(rest)
+    }
+
+    private func loseCommitMark() {
+        first.fileSystem.rearrange([CommitMark(Wreck.directories, in: first.fileSystem).path: nil])
+    }
+
+    /// The majority uses the epoch of server 1 again, and has fewer transactions in it.
+    private func rollBackBeforeElection() {
+        settle(hosts)
+        write()
+        stop(hosts)
+        copy(majority)
+        settle(hosts)
+        write()
+        stop(hosts)
+        loseCommitMark()
+        slip(majority) { $0.last }
+        settle(majority)
+        let disk = ensemble.leaders.first.flatMap { ensemble.servers[$0].disk }
+        let isShorter =
+            disk?.currentEpoch == first.durable.epoch && disk?.durable ?? .zero < first.durable
+        if isShorter { requireAlarm() }
+    }
+
+    /// The majority begins a second history, and reaches a later epoch.
+    private func wipeMajority(writing: Bool) {
+        settle(hosts)
+        write(rest: 1_500_000)
+        stop(hosts)
+        slip(majority) { _ in nil }
+        for _ in 0...first.knownEpoch.rawValue {
+            stop(majority)
+            settle(majority)
+        }
+        if writing { write() }
+        requireAlarm()
+    }
+
+    private func requireAlarm() {
+        settle([0] + majority)
+        guard first.replica?.alarmingHistories.isEmpty == false else {
+            return ensemble.fail("S24: server 1 has left committed transactions without an alarm")
+        }
+        ensemble.count("alarm")
+        for _ in 0..<Purge.keptCountMin {
+            write()
+            if let image = first.replica?.databaseImage { first.disk?.takeSnapshot(image) }
+        }
+        first.disk?.purge()
+        // Other survivors must not hide a loss.
+        let others = hosts.filter { $0 > 0 && !majority.contains($0) }
+        let acknowledged = depositor.acknowledged
+        slip(others) { _ in nil }
+        if !acknowledged.isSubset(of: onDisks) {
+            ensemble.fail("S23: a purge has removed the files of an alarm")
+        }
+    }
+
+    /// A standalone server gets members, starts first, and is away just after they have heard it.
+    private func growStandalone() {
+        standalone = first.id
+        settle([0])
+        write()
+        stop([0])
+        standalone = nil
+        start([0])
+        start(hosts, after: 100_000)
+        let others = majority.map { ensemble.servers[$0] }
+        for _ in 0..<5000 where others.allSatisfy({ $0.disk?.savedCount ?? 0 == 0 }) { pass(500) }
+        cutOff([0])
+        pass(random.number(0...1_500_000))
+        ensemble.healNetwork()
+        settle(hosts, helps: false)
+        requireServed()
+    }
+
+    /// All other servers are emptied. Server 1 starts first, and the operator types its advice.
+    private func keepOneServer() {
+        settle(hosts)
+        write()
+        stop(hosts)
+        slip(Array(hosts.dropFirst())) { _ in nil }
+        start([0])
+        start(hosts, after: 100_000)
+        pass(2_000_000)
+        if !ensemble.leaders.isEmpty { ensemble.fail("S23: empty servers have voted unasked") }
+        acceptEmpty(at: first)
+        settle(hosts, helps: false)
+        requireServed()
+    }
+
+    private func requireServed() {
+        for server in ensemble.servers { require(in: tree(of: server), "not served") }
+    }
+
+    /// The majority goes back twice within one log of server 1.
+    private func rollBackTwice() {
+        settle(hosts)
+        for _ in 0..<2 {
+            write()
+            copy(majority)
+        }
+        write()
+        for place in [1, 0] {
+            stop(hosts)
+            loseCommitMark()
+            slip(majority) { $0[place] }
+            settle(majority)
+            settle(hosts)
+        }
+    }
+}
