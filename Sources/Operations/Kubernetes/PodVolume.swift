@@ -112,24 +112,22 @@ struct PodVolume {
         for folder in folders {
             let new = "\(folder)/\(PodVolume.recoveredPrefix)\(identity)"
             if try DataIdentity.read(in: folder, of: fileSystem)?.ensemble != identity {
-                try move(["version-2"], from: folder, to: "\(folder)/\(former)")
+                if try fileSystem.exists(folder + "/version-2") {
+                    try SetAside.move(
+                        folder + "/version-2", into: "\(folder)/\(former)", as: "version-2",
+                        in: fileSystem)
+                }
                 try DataIdentity(ensemble: identity, server: server, directory: folder)
                     .write(in: folder, of: fileSystem)
             }
             guard try fileSystem.exists(new) else { continue }
-            try move(try names(in: new), from: new, to: folder)
+            for name in try names(in: new) {
+                try fileSystem.rename("\(new)/\(name)", to: "\(folder)/\(name)")
+            }
+            for each in [folder, new] { try fileSystem.syncDirectory(each) }
             try Files.removeDirectory(new)
         }
         return former
-    }
-
-    private func move(_ names: [String], from folder: String, to other: String) throws(StorageError)
-    {
-        try fileSystem.makeDirectory(other)
-        for name in names where try fileSystem.exists("\(folder)/\(name)") {
-            try fileSystem.rename("\(folder)/\(name)", to: "\(other)/\(name)")
-        }
-        for each in [other, folder] { try fileSystem.syncDirectory(each) }
     }
 }
 

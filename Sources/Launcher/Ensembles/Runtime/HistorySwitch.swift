@@ -59,7 +59,8 @@ package struct HistorySwitch {
         for directory in directories {
             guard try fileSystem.exists(directory + "/version-2") else { continue }
             if try isWaiting(in: directory) {
-                try rename("version-2", to: try freeName(name, in: directory), in: directory)
+                try SetAside.move(
+                    directory + "/version-2", into: directory, as: name, in: fileSystem)
             } else if reason == .restore, try !fileSystem.exists(staging(directory)) {
                 // No identity would keep this server from starting with its former history.
                 throw StorageError(
@@ -74,7 +75,8 @@ package struct HistorySwitch {
     /// Moves the new history into its place.
     func takeNew() throws(StorageError) {
         for directory in directories.reversed() where try isWaiting(in: directory) {
-            try rename(reason.rawValue + "/version-2", to: "version-2", in: directory)
+            try fileSystem.rename(staging(directory) + "/version-2", to: directory + "/version-2")
+            try fileSystem.syncDirectory(directory)
         }
     }
 
@@ -115,22 +117,6 @@ package struct HistorySwitch {
 
     private func isWaiting(in directory: String) throws(StorageError) -> Bool {
         try fileSystem.exists(staging(directory) + "/version-2")
-    }
-
-    private func rename(_ name: String, to new: String, in directory: String) throws(StorageError) {
-        try fileSystem.rename("\(directory)/\(name)", to: "\(directory)/\(new)")
-        try fileSystem.syncDirectory(directory)
-    }
-
-    private func freeName(_ name: String, in directory: String) throws(StorageError) -> String {
-        HistorySwitch.freeName(name, among: try fileSystem.list(directory))
-    }
-
-    /// Returns the name, with a number after it if it is taken.
-    package static func freeName(_ name: String, among taken: [String]) -> String {
-        var (free, number) = (name, 2)
-        while taken.contains(free) { (free, number) = ("\(name)-\(number)", number + 1) }
-        return free
     }
 }
 
@@ -192,7 +178,9 @@ extension HistorySwitch {
         let names = try fileSystem.list(directory)
         var number = 1
         while names.contains("before-recovery-\(number)") { number += 1 }
-        try rename(name, to: "before-recovery-\(number)", in: directory)
+        try SetAside.move(
+            "\(directory)/\(name)", into: directory, as: "before-recovery-\(number)", in: fileSystem
+        )
     }
 
     private func write(_ identity: String?, in directory: String) throws {

@@ -100,8 +100,13 @@ package struct Adoption {
     private func forgetRecords(on spec: EnsembleSpec) throws {
         for host in RecordHost.all(of: spec, in: folder) where try host.read() != nil {
             // The key may turn up again.
-            let name = SealedRecord.fileName
-            try host.remote.fileSystem.rename(host.path(name), to: host.path("former-" + name))
+            let (fileSystem, parent) = (host.remote.fileSystem, host.home + "/record")
+            // `attach` knows a record by the end of its name.
+            let end = "-" + SealedRecord.fileName
+            let taken = try fileSystem.list(parent).map { $0.replacing(end, with: "") }
+            try SetAside.move(
+                host.path(SealedRecord.fileName), into: parent,
+                as: SetAside.freeName("former", among: taken) + end, in: fileSystem)
         }
     }
 

@@ -225,7 +225,8 @@ package struct SharedRecord {
             old.open(with: state.recoveryKey) == nil || SealedRecord.isOlder(new, old)
         {
             // It can have the only copy of a CA.
-            try POSIXFileSystem().rename(file, to: "\(backup)/\(old.time)-\(Self.fileName)")
+            try SetAside.move(
+                file, into: backup, as: "\(old.time)-\(Self.fileName)", in: POSIXFileSystem())
         }
         try LauncherFile.write(own, to: file)
     }

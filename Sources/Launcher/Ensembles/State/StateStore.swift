@@ -167,9 +167,10 @@ package final class StateStore: Sendable {
     private func putAside(_ name: String, _ fault: StateFile.Fault) throws {
         let text = "\(path(name)) was \(fault.rawValue), and aviary has repaired that"
         guard fault != .missing else { return say(text) }
-        var aside = path(name) + ".damaged"
-        while try fileSystem.exists(aside) { aside += "~" }
-        try fileSystem.rename(path(name), to: aside)
+        let parent = name.hasPrefix("tls/") ? path("tls") : folder.path
+        let file = name.split(separator: "/").last ?? ""
+        let aside = try SetAside.move(
+            path(name), into: parent, as: "\(file).damaged", in: fileSystem)
         say("\(text). The former content is in \(aside)")
     }
 
@@ -196,10 +197,19 @@ package final class StateStore: Sendable {
     package func putAside(server id: Int, version: Int64, isRemote: Bool = false) throws {
         if isRemote { try fileSystem.makeDirectory(path("\(id)")) }
         guard try fileSystem.exists(path("\(id)")) else { return }
-        try fileSystem.makeDirectory(folder.removedPath)
-        let version = String(UInt64(bitPattern: version), radix: 16)
-        try fileSystem.rename(path("\(id)"), to: "\(folder.removedPath)/\(id)-\(version)")
-        try fileSystem.syncDirectory(folder.path)
+        let name = "\(id)-\(String(UInt64(bitPattern: version), radix: 16))"
+        // The record, or an earlier attempt, can have made an empty folder of this name.
+        if try names(in: "\(folder.removedPath)/\(name)") == [] {
+            try FileTree.removeIfThere("\(folder.removedPath)/\(name)", of: fileSystem)
+        }
+        try SetAside.move(path("\(id)"), into: folder.removedPath, as: name, in: fileSystem)
+    }
+
+    /// Moves the whole folder into `parent`, so that there is no ensemble.
+    func setAside(into parent: String) throws {
+        let unlock = try lock()
+        defer { unlock() }
+        try SetAside.move(folder.path, into: parent, as: folder.name, in: fileSystem)
     }
 
     /// Removes the ensemble with all data in its folder.

@@ -56,9 +56,8 @@ extension ServerFolder {
             else { continue }
             let aside =
                 "\(directory)/removed-\(owner.server)-\(String(UInt64(bitPattern: version), radix: 16))"
-            try fileSystem.makeDirectory(aside)
-            try fileSystem.rename(directory + "/version-2", to: aside + "/version-2")
-            try fileSystem.syncDirectory(directory)
+            try SetAside.move(
+                directory + "/version-2", into: aside, as: "version-2", in: fileSystem)
             moved.append(aside)
         }
         return moved

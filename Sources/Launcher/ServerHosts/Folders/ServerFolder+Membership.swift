@@ -36,7 +36,7 @@ extension ServerFolder {
     package func putAside(version: Int64) throws {
         guard host.isRemote, try fileSystem.exists(path) else { return }
         let version = String(UInt64(bitPattern: version), radix: 16)
-        try fileSystem.makeDirectory(ensemblePath + "/removed")
-        try fileSystem.rename(path, to: "\(ensemblePath)/removed/\(server.id)-\(version)")
+        try SetAside.move(
+            path, into: ensemblePath + "/removed", as: "\(server.id)-\(version)", in: fileSystem)
     }
 }

@@ -61,7 +61,7 @@ package struct EnsembleRestore {
                         ++ "into new directories: --into DIR")
             }
             let taken = found.servers.flatMap { (try? $0.fileSystem.list($0.dataDirectory)) ?? [] }
-            let former = HistorySwitch.freeName("before-restore-\(now / 1000)", among: taken)
+            let former = SetAside.freeName("before-restore-\(now / 1000)", among: taken)
             // Clients may have seen later epochs than those in a backup.
             let epochs = found.servers.compactMap(\.currentEpoch).compactMap { Int32(exactly: $0) }
             restoration.latestEpoch = max(restoration.latestEpoch, Epoch(epochs.max() ?? 0))

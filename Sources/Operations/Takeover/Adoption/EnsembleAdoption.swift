@@ -244,9 +244,10 @@ package final class EnsembleAdoption: ServerRestarter {
         for files in servers where try files.fileSystem.exists(files.ensemblePath) {
             let aside = (spec.ssh ?? SSHSettings()).directory + "/.returned"
             try LauncherFile.makeDirectory(aside, in: files.fileSystem)
-            try files.fileSystem.rename(files.ensemblePath, to: "\(aside)/\(name)")
+            try SetAside.move(files.ensemblePath, into: aside, as: name, in: files.fileSystem)
         }
         try LauncherFile.makeDirectory(folder.home + "/.returned", in: POSIXFileSystem())
-        try Files.move(hidden.path, to: "\(folder.home)/.returned/\(name)")
+        try SetAside.move(
+            hidden.path, into: folder.home + "/.returned", as: name, in: POSIXFileSystem())
     }
 }
