@@ -212,6 +212,14 @@ import Testing
         #expect(found?["Id"]?.string == name)
     }
 
+    @Test func `a volume for other files does not keep the data`() throws {
+        let old = try #require(JSONValue(parsing: #"{"Mounts": [{"Destination": "/conf"}]}"#))
+        for (path, outlives) in [("/data/version-2/log.1", false), ("/tmp/hsperfdata", true)] {
+            let changes = try #require(JSONValue(parsing: #"[{"Path": "\#(path)", "Kind": 1}]"#))
+            #expect(ContainerFiles.outlive(old, changes: changes) == outlives)
+        }
+    }
+
     @Test func `a volume without a name keeps its data`() throws {
         let host = JSONValue(parsing: #"{"Mounts": [{"Type": "volume", "Target": "/data"}]}"#)
         let old = try #require(TakeoverServicesTests.old).setting("HostConfig", host)

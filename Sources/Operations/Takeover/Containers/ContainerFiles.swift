@@ -80,3 +80,17 @@ private final class ReadBytes: FileHandle {
         StorageError(.permission, "files of this container are only read", path: path)
     }
 }
+
+extension ContainerFiles {
+    /// Whether a server's data outlives its container; `changes` lists what was written outside of volumes.
+    static func outlive(_ container: JSONValue, changes: JSONValue) -> Bool {
+        // Kind 2 is a deleted file.
+        let paths = changes.elements.filter { $0["Kind"]?.integer != 2 }.compactMap {
+            $0["Path"]?.string
+        }
+        return !(container["Mounts"]?.elements ?? []).isEmpty
+            && !paths.contains {
+                $0.contains("/version-2/log.") || $0.contains("/version-2/snapshot.")
+            }
+    }
+}

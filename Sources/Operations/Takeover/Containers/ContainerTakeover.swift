@@ -173,10 +173,11 @@ struct ContainerTakeover {
                 "the container \(name) was started with --rm, so it could not come back after a "
                     + "failure. Use --switch COMMAND")
         }
-        guard !(old["Mounts"]?.elements ?? []).isEmpty else {
+        let changes = try? engine.ask("GET", "/containers/\(old["Id"]?.string ?? name)/changes")
+        guard ContainerFiles.outlive(old, changes: changes ?? .null) else {
             throw LauncherError(
-                "the container \(name) has no volume, so its data would be deleted with it. Use "
-                    + "--switch COMMAND")
+                "the container \(name) has no volume for its data, so that would be deleted with it. "
+                    + "Use --switch COMMAND")
         }
         do { _ = try engine.ask("GET", "/images/\(target)/json") } catch {
             let remedy = ContainerTakeover.remedy(missing: target, isOurs: product == .aviary)
