@@ -5,7 +5,8 @@ package struct Remedy: Hashable, Sendable {
         case add, adopt, apply, attach, backup, check, cli, console, doctor, down, elect, generate,
             health
         case history
-        case `import`, kill, leader, lock, log, logs, ls, pause, plan, recover, remove, render
+        case `import`, kill, leader, lock, log, logs, ls, pause, plan, purged, recover, remove,
+            render
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start
         case status, stop, supervise, takeover, test, top, tree, up, use, wait, watch
         case leaderMove = "leader move"

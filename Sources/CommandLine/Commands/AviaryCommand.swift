@@ -51,7 +51,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                 name: "Back up and recover",
                 subcommands: [
                     BackupCommand.self, RestoreCommand.self, RecoverCommand.self,
-                    AttachCommand.self,
+                    AttachCommand.self, PurgedCommand.self,
                 ]),
             CommandGroup(
                 name: "Read data files",
@@ -224,7 +224,7 @@ package struct AviaryCommand: AsyncParsableCommand {
         "shell": "cli", "connect": "cli", "select": "use", "switch": "use", "validate": "check",
         "upgrade": "roll", "update": "apply", "unpause": "resume", "continue": "resume",
         "migrate": "takeover", "cert": "tls", "certs": "tls", "ssl": "tls", "dashboard": "console",
-        "ui": "console", "web": "console",
+        "ui": "console", "web": "console", "undo": "purged", "purge": "down --purge",
     ]
 
     /// Returns the command for a synonym, a command with the same letters in another order, or the

@@ -1,4 +1,4 @@
-import Ensembles
+package import Ensembles
 package import GuardedCommands
 import Messages
 import ServerHosts
@@ -18,6 +18,12 @@ package struct TemporaryEnsemble {
     private let life: CInt
 
     static let name = "test"
+    private static let prefix = "aviary-test-"
+
+    /// Whether an ensemble is that of a test.
+    package static func owns(_ folder: EnsembleFolder) -> Bool {
+        folder.name == name && folder.home.split(separator: "/").last?.hasPrefix(prefix) == true
+    }
 
     /// Creates the folder and the cleaner.
     init(_ context: GuardContext) throws {
@@ -25,7 +31,7 @@ package struct TemporaryEnsemble {
         let folder = Files.temporaryFolder
         do {
             home = EnsembleHome(
-                try Files.makeUniqueDirectory("\(Files.absolute(folder))/aviary-test-"))
+                try Files.makeUniqueDirectory("\(Files.absolute(folder))/\(Self.prefix)"))
         } catch {
             throw LauncherError(
                 "no folder can be created in \(folder): \(error). Set TMPDIR to "

@@ -1,4 +1,5 @@
 import Backups
+import Dispatch
 import EnsemblePlan
 package import Ensembles
 package import Messages
@@ -27,6 +28,7 @@ package final class SupervisorRun {
     private var lease: HostLock?
     private var nextCleanup = 0.0
     private var nextHeartbeat = 0.0
+    private var nextExpiry = 0.0
     private var members: Task<Void, Never>?
 
     /// The ensemble, with the servers of the last pass.
@@ -70,6 +72,7 @@ package final class SupervisorRun {
             return servers.instances()?.values.allSatisfy { $0 == .stopped } == true
                 ? .allStopped : .standby
         }
+        expirePurges()
         if let reason = obstacle() {
             await endMembers()
             lease.take()?.release()
@@ -106,6 +109,16 @@ package final class SupervisorRun {
             }
         }
         return .active
+    }
+
+    /// Deletes the expired files of purged ensembles, also on a machine where no command is typed.
+    private func expirePurges() {
+        guard MonotonicClock.seconds() >= nextExpiry else { return }
+        nextExpiry = MonotonicClock.seconds() + 60
+        // The hosts of another ensemble must not delay a restart in this one.
+        DispatchQueue(label: "expiry").async { [home = ensemble.folder.home, tell] in
+            PurgedEnsemble.expire(in: home, at: WallClock.milliseconds(), tell: tell)
+        }
     }
 
     /// Follows the record, and keeps the lease on the hosts; returns why this supervisor may not act.

@@ -34,6 +34,7 @@ def launcher(machines, tmp_path):
             subprocess.run(["kill", "-9", pid])
         # `down --purge` leaves these files if a host of the spec does not exist.
         shutil.rmtree(machines.state(number) / "orders", ignore_errors=True)
+        shutil.rmtree(machines.state(number) / ".purged", ignore_errors=True)
 
 
 def write_spec(machines, path, numbers, config="tickTime: 500", name="orders"):

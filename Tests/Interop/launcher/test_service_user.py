@@ -77,6 +77,24 @@ def test_a_new_ensemble_runs_as_its_own_user(host):
     host.ann("aviary down --purge; [ ! -e /var/lib/aviary/orders ]; ! systemctl cat aviary-orders-1")
 
 
+def test_a_purge_is_undone_with_users_and_services(host: Host) -> None:
+    host(SUDO + "; cp -r /home/ann/.ssh /root")
+    host.write(ssh={"sudo": True, "user": "ann"}, servers=[{"id": number, "host": "127.0.0.1", "dataLogDir": f"/disk/{number}"} for number in (1, 2, 3)])
+    host.ann("aviary up orders.yaml --detach; aviary cli create /kept yes")
+    home = "--dir /home/ann/.local/state/aviary"
+    host.ann(f"sudo aviary supervise --install {home}")
+    [undo] = re.findall(r"everything back: (.*)", host.ann(f"sudo aviary down --purge {home}"))
+    host("! systemctl cat aviary-supervisor-orders && ! systemctl cat aviary-orders-1")
+    host.ann("aviary up orders.yaml --detach; ! aviary cli get /kept")
+    said = host.ann(undo)
+    host.ann(re.findall(r"Type: (sudo .*)", said)[0])
+    assert host.users() == ["aviaryzk"] * 3 and host.ann("aviary cli get /kept") == "yes\n"
+    host.ann(re.findall(r"space now: (.*)", said)[0])
+    assert not host("find /var/lib/aviary/.purged /disk -path '*purged*orders*'")
+    host.ann("sudo " + re.findall(r"everything back: (.*)", host.ann(f"sudo aviary down --purge {home}"))[0])
+    host("systemctl is-active aviary-supervisor-orders aviary-orders-1")
+
+
 def test_a_running_ensemble_changes_its_user(host):
     host.write()
     assert "may not write to /var/lib" in host.ann("! aviary check orders.yaml")

@@ -70,7 +70,7 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
 WITHOUT_ENSEMBLE = {
     "entrypoint", "host-service", "admin-passage",
     "server", "ls", "use", "check", "generate", "render", "import", "schema", "completion", "man", "version", "help",
-    "test", "command-guard", "backup-observer", "tls secret",
+    "test", "command-guard", "backup-observer", "tls secret", "purged",
 }
 
 

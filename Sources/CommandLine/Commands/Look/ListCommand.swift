@@ -3,6 +3,7 @@ import Ensembles
 import Formats
 import Messages
 import ServerHosts
+import SystemCalls
 
 /// The subcommand `aviary ls`.
 struct ListCommand: ParsableCommand {
@@ -24,6 +25,14 @@ struct ListCommand: ParsableCommand {
                 return
             }
             try home.checkReadable()
+            PurgedEnsemble.expire(in: home.path, at: WallClock.milliseconds()) { Program.note($0) }
+            defer {
+                if !PurgedEnsemble.all(in: home.path).isEmpty {
+                    let list = Remedy(.purged, place.words)
+                    Program.note(
+                        "Files of purged ensembles are kept. To list them: \(list)" as Message)
+                }
+            }
             var rows: [[String]] = []
             var values: [JSONValue] = []
             for name in home.names {

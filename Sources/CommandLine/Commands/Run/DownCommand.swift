@@ -1,16 +1,18 @@
 import ArgumentParser
-import Backups
 import Ensembles
+import Faults
+import Formats
 import Messages
-import Supervision
 
 /// The subcommand `aviary down [--purge]`.
 struct DownCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "down", abstract: "Stop an ensemble and keep its data.",
-        discussion:
-            "--purge deletes its folder and all data in it, without a question unless you add --ask."
-    )
+        discussion: """
+            --purge deletes its folder and all data in it, without a question unless you add --ask. If \
+            you do not type the name of the ensemble, 'aviary purged' can undo that for \
+            \(PurgedEnsemble.days) days, except for 'local' and in 'aviary test'.
+            """)
 
     @Argument(
         help: "The ensemble, as with --ensemble.", completion: .shellCommand("aviary ls --names"))
@@ -27,65 +29,46 @@ struct DownCommand: ParsableCommand {
 
     func run() throws {
         try Program.run {
-            var found = try ensemble.find(name)
+            let found = try ensemble.find(name)
             if purge, let file = name ?? ensemble.name, file != found.folder.name {
                 try SpecFile.requireName(file, unless: false)
                 try SpecFile.refuseOtherProject(
                     of: found.folder, than: file,
                     anyway: Remedy(.down, ["--ensemble", found.folder.name, "--purge"]))
             }
-            if purge, ask { try confirm(found.folder.name) }
-            let interruption = Interruption()
-            found.announceLoss(found.servers.map(\.server.id))
-            try found.folder.store.update { $0.interruptRepair() }
-            var left: [String] = []
-            var chosen: (own: [String], former: [String]) = ([], [])
-            let stopped = try found.exclusively(for: "down") { found in
-                // Only now: a refused command must not leave the servers without it.
-                SupervisorProcess.stop(found.folder)
-                if found.spec.runtime == .process { chosen = found.chosenDirectories }
-                let stopped = try found.stopShowingProgress(nil, interruption, purging: purge)
-                BackupKeeper(found.folder, binary: Program.path).stop()
-                found.dismantle()
-                if purge { left = try found.purge() }
-                return stopped
-            }
-            let name = found.folder.name
-            output.show(
-                .fields([
-                    "ensemble": .string(name), "stopped": .list(stopped.map { .integer($0) }),
-                    "purged": .bool(purge),
-                ]),
-                stopped.isEmpty && !purge
-                    ? "\(name) was already stopped"
-                    : "\(name) is down"
-                        + (!purge ? "" : left.isEmpty ? ", and its data is gone" : ", and purged"))
-            if !purge { Program.note("To start it again: \(run: .up, "--ensemble", name)") }
-            for line in left { Program.note(line) }
-            let service = SupervisorService(found.folder, binary: Program.path)
-            if purge, (try? service.uninstall()) == nil {
-                Program.note(
-                    "Its service is left. As root, type: systemctl disable \(service.name)")
-            }
-            if purge { noteOutside(chosen, left: found.chosenDirectories.own) }
+            let own = found.folder.name
+            if purge, ask { try confirm(own) }
+            let keeps = PurgedEnsemble.keepsFiles(
+                of: own, typed: ask ? own : name ?? ensemble.name,
+                isOfTest: TemporaryEnsemble.owns(found.folder))
+            let files: Shutdown.Files = !purge ? .stay : keeps ? .setAside(expires: true) : .deleted
+            report(try Shutdown(found, files: files), of: own)
         }
+    }
+
+    private func report(_ end: Shutdown, of name: String) {
+        let isGone = end.left.isEmpty && end.kept == nil
+        output.show(
+            .fields([
+                "ensemble": .string(name), "stopped": .list(end.stopped.map { .integer($0) }),
+                "purged": .bool(purge), "kept": end.kept?.json ?? .null,
+            ]),
+            end.stopped.isEmpty && !purge
+                ? "\(name) was already stopped"
+                : "\(name) is down"
+                    + (!purge ? "" : isGone ? ", and its data is gone" : ", and purged"))
+        if !purge { Program.note("To start it again: \(run: .up, "--ensemble", name)") }
+        for line in end.left + end.notes { Program.note(line) }
+        guard let kept = end.kept else { return }
+        Program.note(
+            "You have not typed the name \(name), so its files " ++ kept.account(in: ensemble.place)
+        )
     }
 
     private func confirm(_ name: String) throws {
         Program.noteWithoutNewline("This deletes all data of \(name). To continue, type its name: ")
         guard readLine() == name else {
             throw LauncherError("that is not the name \(name), so nothing was stopped or deleted")
-        }
-    }
-
-    /// Reports which data outside the ensemble's folder was deleted, and which was kept.
-    private func noteOutside(_ before: (own: [String], former: [String]), left: [String]) {
-        let gone = before.own.filter { !left.contains($0) }
-        if !gone.isEmpty {
-            Program.note("Its data in \(gone.joined(separator: " and ")) was deleted, too.")
-        }
-        for directory in before.former {
-            Program.note("The data of a removed server stays in \(directory).")
         }
     }
 }

@@ -99,6 +99,7 @@ struct UpCommand: AsyncParsableCommand {
             let folder = try folder(wanted)
             CommandHints.concern(folder.name, in: ensemble.place.home)
             try checkProject(of: folder)
+            Upkeep(folder).settlePurges()
             // Servers can serve although a host is lost, and then they need the supervisor most.
             defer { if detach, !interruption.hasCome { Upkeep(folder).noteOrAdjustSupervisor() } }
             let (chosen, started) = try ChangeLock.beginning(folder, for: "up") {

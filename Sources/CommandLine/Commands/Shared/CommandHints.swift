@@ -11,7 +11,8 @@ enum CommandHints {
 
     /// The subcommands without `-e`, or where it means a new ensemble.
     private static let ofNoEnsemble: Set<Remedy.Subcommand> = [
-        .check, .generate, .import, .ls, .render, .schema, .server, .takeover, .test, .tlsSecret,
+        .check, .generate, .import, .ls, .purged, .render, .schema, .server, .takeover, .test,
+        .tlsSecret,
         .use,
     ]
     /// The subcommands whose first argument is a path, but no spec.

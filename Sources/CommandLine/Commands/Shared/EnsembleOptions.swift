@@ -13,6 +13,9 @@ struct HomeOptions: ParsableArguments {
 
     var home: EnsembleHome { EnsembleHome(directory) }
 
+    /// The words by which a proposed command finds the same folder, wherever it is typed.
+    var words: [String] { directory == nil ? [] : ["--dir", ShellWord.quoted(home.path)] }
+
     func validate() throws {
         if directory == "" { throw ValidationError("--dir needs the folder of all ensembles") }
     }

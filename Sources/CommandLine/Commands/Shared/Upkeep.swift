@@ -5,6 +5,7 @@ import Runtimes
 import ServerHosts
 import Specs
 import Supervision
+import SystemCalls
 
 /// What commands do around their own work, and what they say about it.
 struct Upkeep {
@@ -15,11 +16,18 @@ struct Upkeep {
 
     /// Brings the folder up to date for a command that only looks; one that changes takes the lock.
     func catchUp() throws {
+        settlePurges()
         _ = try folder.state
         do {
             if let note = try SharedRecord(folder).synchronize() { Program.note(note) }
         } catch { Program.note("warning: " ++ LauncherError(describing: error).message) }
         _ = folder.store.takeWarning()
+    }
+
+    /// Takes back an interrupted purge of this ensemble, and deletes the purged ones that have expired.
+    func settlePurges() {
+        PurgedEnsemble.undoInterrupted(of: folder) { Program.note($0) }
+        PurgedEnsemble.expire(in: folder.home, at: WallClock.milliseconds()) { Program.note($0) }
     }
 
     /// Gives the servers the applications on record, and says what that has changed.

@@ -80,6 +80,7 @@ package struct EnsembleHome: Sendable {
         if let name {
             guard all.contains(name) else {
                 try checkOthers(name)
+                try checkPurged(name)
                 throw unknown(name, among: all, file)
             }
             return folder(name)
@@ -87,6 +88,7 @@ package struct EnsembleHome: Sendable {
         if let chosen = current ?? (all.count == 1 ? all.first : nil) { return folder(chosen) }
         guard !all.isEmpty else {
             try checkOthers(nil)
+            try checkPurged(nil)
             throw LauncherError(
                 .unreachable,
                 "there is no ensemble in \(path). To start one: '\(run: .up)'. If your "
@@ -125,6 +127,17 @@ package struct EnsembleHome: Sendable {
         throw LauncherError(
             "ensemble \(first) belongs to another user, and you may not read its folder. To see "
                 + "the user: 'ls -ld \(path)/\(first)'. Type the same as that user, or with sudo")
+    }
+
+    /// Throws if such an ensemble was purged, and can still come back.
+    private func checkPurged(_ name: String?) throws(LauncherError) {
+        let all = PurgedEnsemble.all(in: path).filter(\.canBeUndone)
+        guard let last = all.last(where: { name == nil || $0.folder.name == name }) else { return }
+        let own = last.folder.name
+        throw LauncherError(
+            .unreachable,
+            "there is no ensemble \(name.map { $0 + " " } ?? "")in \(path): \(own) was purged. To bring "
+                ++ "it back: '\(run: .purged, last.id, "--undo")'")
     }
 
     private func unknown(

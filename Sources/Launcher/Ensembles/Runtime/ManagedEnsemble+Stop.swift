@@ -75,7 +75,7 @@ extension ManagedEnsemble {
     }
 
     /// Throws if any of these servers runs, or if its host does not answer.
-    private func requireStopped(_ chosen: [ServerFolder]) throws(LauncherError) {
+    func requireStopped(_ chosen: [ServerFolder]) throws(LauncherError) {
         let left = chosen.map(ServerProcess.init).compactMap { process in
             process.pid.map { (id: process.id, pid: $0) }
         }
@@ -95,28 +95,6 @@ extension ManagedEnsemble {
                     + "not answer (the others are stopped):\n  "
                     + unreachable.joined(separator: "\n  "))
         }
-    }
-
-    /// Removes the ensemble with all its data.
-    ///
-    /// - Returns: One line for everything that stays, with the reason.
-    package func purge() throws -> [String] {
-        // A running server still needs its files.
-        try requireStopped(servers)
-        var left: [String] = []
-        for server in servers { left += try server.purgeDirectories(of: state.identity) }
-        for server in servers where server.ensemblePath != folder.path {
-            try (server.fileSystem as? any TreeRemover)?.removeTree(server.ensemblePath)
-        }
-        let hosts = Set(spec.servers.map(\.host))
-        for former in state.former where spec.runtime == .ssh && !hosts.contains(former.host) {
-            let path = ServerFolder(former, of: spec, in: folder.path).ensemblePath
-            left.append(
-                "The former host \(former.host) may still have data of server \(former.id) in \(path)"
-            )
-        }
-        try folder.store.purge()
-        return left
     }
 
     /// The directories with data that the spec names, for its own servers and for former ones.
@@ -139,9 +117,20 @@ extension ManagedEnsemble {
                 (try? fileSystem.exists($0 + "/version-2")) ?? true
             }
         }
-        guard !folder.store.isGone, (try? stop()) != nil, !hasData else { return }
+        guard !folder.store.isGone, (try? stop()) != nil, !hasData,
+            !Self.hasHistory(below: folder.path)
+        else { return }
         dismantle()
         try? folder.store.purge()
+    }
+
+    /// Whether a folder may have a log or a snapshot at any depth, also of a server that no spec names.
+    private static func hasHistory(below path: String) -> Bool {
+        guard FileStatus(path, followingLink: false)?.kind == .directory else { return false }
+        guard let names = try? POSIXFileSystem().list(path) else { return true }
+        return names.contains {
+            $0.hasPrefix("log.") || $0.hasPrefix("snapshot.") || hasHistory(below: "\(path)/\($0)")
+        }
     }
 
     /// Returns the reasons why hosts cannot be reached, one line each.
@@ -169,41 +158,5 @@ extension ManagedEnsemble {
         for (_, group) in Dictionary(grouping: servers, by: { ObjectIdentifier($0.host) }) {
             group.first?.host.dismantle(group)
         }
-    }
-}
-
-extension ServerFolder {
-    /// Removes the server's data from the directories that the spec names, if the data belongs to
-    /// the server.
-    ///
-    /// - Returns: One line for everything that stays, with the reason.
-    fileprivate func purgeDirectories(of ensemble: String?) throws -> [String] {
-        var left: [String] = []
-        for directory in Set([server.dataDir, server.dataLogDir].compactMap { $0 }).sorted() {
-            guard try fileSystem.exists(directory) else { continue }
-            let owner = try DataIdentity.read(in: directory, of: fileSystem)
-            let isOurs =
-                owner.map { $0.ensemble == ensemble && $0.server.number == server.id } ?? false
-            guard isOurs, ensemble != nil else {
-                let hasData = try fileSystem.exists(directory + "/version-2")
-                if hasData {
-                    left.append(
-                        "\(directory) of server \(server.id) stays: nothing in it proves that it "
-                            + "belongs to this ensemble")
-                }
-                continue
-            }
-            try FileTree.removeIfThere(directory + "/version-2", of: fileSystem)
-            // The data of former servers in this place.
-            for name in try fileSystem.list(directory)
-            where name.wholeMatch(of: /removed-\d+-[0-9a-f]+/) != nil {
-                try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
-            }
-            let own = ["myid", "initialize", DataIdentity.fileName] + ClientRecordFile.names
-            for name in own + [BackupReport.noteName, ManagedEnsemble.heartbeatName] {
-                try FileTree.removeIfThere("\(directory)/\(name)", of: fileSystem)
-            }
-        }
-        return left
     }
 }
