@@ -114,7 +114,7 @@ def test_the_watch_of_the_manual_keeps_its_file_after_a_deletion(server: Server,
     [example] = re.findall(r"^aviary (watch /app/nginx.conf .*?')$", (places.ROOT / "Documentation/Guides/SCRIPTS.md").read_text(), re.M | re.S)
     example = example.replace("/etc/nginx", str(tmp_path)).replace("nginx -s reload", "echo reloaded")
     client = kazoo(server.address)
-    command = f"exec {places.aviary_binary()} " + example.replace(" -- ", f" -server {server.address} --once -- ", 1)
+    command = f"exec {places.aviary_binary()} " + example.replace(" -e local -- ", f" -server {server.address} --once -- ", 1)
     for change, output in [(lambda: client.create("/app/nginx.conf", b"good", makepath=True), "reloaded\n"),
                            (lambda: client.delete("/app/nginx.conf"), "")]:
         with subprocess.Popen(["sh", "-c", command], env=aviary.environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as watch:

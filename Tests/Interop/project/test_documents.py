@@ -12,6 +12,7 @@ Each page starts with an empty home directory. Its commands run in a folder with
 import fnmatch
 import json
 import os
+import pathlib
 import re
 import signal
 import socket
@@ -220,6 +221,19 @@ def test_links_work_in_the_packaged_manual(tmp_path):
 def test_the_index_names_every_page():
     index = (MANUAL / "README.md").read_text()
     assert not [page for page in PAGES[1:] if f"({page.relative_to(MANUAL)})" not in index]
+
+
+@pytest.mark.parametrize("page", [PAGES[0], *PROSE], ids=name_of)
+def test_commands_name_their_ensemble(page: pathlib.Path) -> None:
+    """A command without a name uses the current ensemble, which can be the reader's production."""
+    changing = r"up|down|start|stop|kill|pause|restart|scale|add|remove|replace|roll|leader move|apply|restore|recover|supervise|adopt|tls \w\S*|tree import"
+    parts = page.read_text().split("```")
+    # In a sentence, a command without arguments is often only its name.
+    typed = re.findall(rf"`aviary ((?:{changing}) [^`]*)`", "".join(parts[::2]))
+    for line in re.findall(r"^(?:\$ )?(aviary [^#\n]*)", "\n".join(parts[1::2]), re.MULTILINE):
+        typed += re.findall(rf"(?:^|&& )aviary ((?:{changing}|cli|status|doctor|console|top|watch|lock|elect|history|tree|spec|plan)\b[^&]*)", line)
+    named = r" (-e|--ensemble|--?server|--data|--into) | [\w/]+\.yaml| SPEC"
+    assert not [each for each in typed if not re.search(named, each)]
 
 
 def test_concepts_and_guides_stay_short():
