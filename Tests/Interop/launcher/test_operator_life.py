@@ -1,10 +1,12 @@
 """Random lives of an ensemble (harness/life). `--lives 1-40` runs more seeds, and `-s` shows each command."""
 import os
+import pathlib
 
 import pytest
 
 from harness.hosts import Hosts
 from harness.life.members import BAD_HOST, Walk
+from harness.life.slips import wrong_current_ensemble, wrong_folder
 from harness.life.steps import complete_backup, cure, go_back, live, restore, use_standby
 from harness.life.world import World
 
@@ -30,6 +32,23 @@ def test_one_step_again_and_again(step, tmp_path):
         for _ in range(4):
             step(world)
             world.check()
+    finally:
+        world.end()
+
+
+@pytest.mark.parametrize("runtime", ["process", "ssh", pytest.param("docker", marks=pytest.mark.machine)])
+def test_slips(runtime: str, request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> None:
+    if runtime == "ssh":
+        request.getfixturevalue("launcher")
+    world = World(0, runtime, tmp_path, request.getfixturevalue("machines") if runtime == "ssh" else None,
+                  request.getfixturevalue("module_engine").image if runtime == "docker" else None)
+    world.spec |= {"tls": "auto", "supervise": True, "backup": {"folder": str(world.backup)}}
+    try:
+        world.begin()
+        for step in (wrong_folder, wrong_current_ensemble) * 2:
+            step(world)
+            world.check()
+        complete_backup(world)
     finally:
         world.end()
 

@@ -88,7 +88,8 @@ class World:
         self.stop_application()
         for machine in self.machines:
             machine.switch_off(servers=False)
-        self.aviary("down", "--purge")
+        for name in (self.spec["ensemble"], "trial"):
+            self.aviary("down", "--ensemble", name, "--purge")
         for number in self.lost_hosts:
             self.hosts.start(number)
 

@@ -1,0 +1,50 @@
+"""Slips of the operator: a purge that is meant for another ensemble. The advice that it prints must bring all data back."""
+import json
+import re
+import shlex
+
+from .. import places
+from .world import World
+
+
+def advice(said: str, purpose: str) -> list[str]:
+    return shlex.split(re.search(rf"^To {purpose}: aviary (.*)", said, re.MULTILINE)[1])
+
+
+def start_trial(world: World) -> None:
+    """Starts the ensemble that the operator means later. Its spec has the same file name, in another folder."""
+    file = world.folder / "trial" / world.file.name
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(json.dumps({"ensemble": "trial", "servers": 1, "ports": places.free_port()}))
+    world.do("up", file, "--detach")
+
+
+def purge_and_undo(world: World, *words: str) -> None:
+    world.stop_application()
+    code, out, said = world.type("down", *words, "--purge")
+    assert code == 0 and out.startswith(f"{world.spec['ensemble']} is down"), out
+    world.do("down", "trial", "--purge")
+    if restarts := world.random.random() < 0.5:
+        world.do("up", world.write_spec(), "--detach")
+    code, _, said = world.type(*advice(said, "bring everything back"))
+    assert code == 0
+    if restarts:
+        world.do(*advice(said, "free the space now"))
+    world.start_application()
+
+
+def wrong_folder(world: World) -> None:
+    start_trial(world)
+    world.write_spec()
+    machine, wrapper = world.aviary, world.aviary.wrapper
+    machine.wrapper = ("env", "--chdir", world.folder, *wrapper)
+    try:
+        purge_and_undo(world, world.file.name)
+    finally:
+        machine.wrapper = wrapper
+
+
+def wrong_current_ensemble(world: World) -> None:
+    start_trial(world)
+    world.do("use", world.spec["ensemble"])
+    purge_and_undo(world)
