@@ -837,6 +837,11 @@ def test_containers_of_apache_become_ours_and_go_back(engine, tmp_path):
         code, _, err = aviary("takeover", addresses, "--services", "--image", engine.image)
         assert code == 65 and err.count("Aviary would not start from its settings") == 3 and "ssl.crl" in err, err
         file.write_text(text)
+        # Data outside of the volumes would be deleted with the container.
+        engine("exec", names[1], "sh", "-c", "mkdir /tmp/version-2 && touch /tmp/version-2/log.1")
+        code, _, err = aviary("takeover", addresses, "--services", "--image", engine.image)
+        assert code and f"{names[1]} has no volume for its data" in err, err
+        engine("exec", names[1], "sh", "-c", "rm -r /tmp/version-2")
         # What a takeover leaves that is killed before it starts the new container.
         engine("rename", names[0], f"{names[0]}-before-takeover")
         engine("stop", f"{names[0]}-before-takeover")
