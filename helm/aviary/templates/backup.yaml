@@ -81,7 +81,9 @@ spec:
                   --rotate={{ .rotate | default "5m" }} --command='
                     folder=`cat /run/aviary/record/identity 2>/dev/null || echo {{ include "aviary.namespace" $ }}.{{ include "aviary.fullname" $ }}`
                     store() { /run/aviary/tools/rclone --config /run/aviary/rclone/rclone.conf rcat -- "$REMOTE/$folder/$AVIARY_BACKUP_START.$1"; }
-                    test -e /backup/writable || echo test | store test || exit
+                    # A role for one bucket may not create buckets. So rclone tries that only after an upload has failed.
+                    export RCLONE_S3_NO_CHECK_BUCKET=true
+                    test -e /backup/writable || echo test | store test || (RCLONE_S3_NO_CHECK_BUCKET=false; echo test | store test) || exit
                     touch /backup/writable
                     store tar || { rm /backup/writable; exit 1; }' \
                   {{- end }}
