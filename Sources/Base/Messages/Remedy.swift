@@ -4,7 +4,7 @@ package struct Remedy: Hashable, Sendable {
     package enum Subcommand: String, CaseIterable, Sendable {
         case add, adopt, apply, attach, backup, check, cli, console, doctor, down, elect, generate,
             health
-        case history
+        case clean, history
         case `import`, kill, leader, lock, log, logs, ls, pause, plan, purged, recover, remove,
             render
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start

@@ -51,7 +51,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                 name: "Back up and recover",
                 subcommands: [
                     BackupCommand.self, RestoreCommand.self, RecoverCommand.self,
-                    AttachCommand.self, PurgedCommand.self,
+                    AttachCommand.self, PurgedCommand.self, CleanCommand.self,
                 ]),
             CommandGroup(
                 name: "Read data files",

@@ -45,7 +45,9 @@ extension Doctor {
                     server: server.id,
                     "only \(free >> 20) MiB are free at \(directory.path): a server stops when its "
                         + "disk is full",
-                    remedy: "df -h \(word(directory.path))   # delete or move files to make room"))
+                    remedy: facts.specFile == nil
+                        ? command(.clean, [server.id]) ++ "   # deletes old snapshots and logs"
+                        : "df -h \(word(directory.path))   # delete or move files to make room"))
         }
         if let sync = directory.syncMilliseconds, sync > Doctor.syncMillisecondsMax {
             findings.append(

@@ -71,8 +71,7 @@ def test_a_new_ensemble_runs_as_its_own_user(host):
     assert host.ann("aviary wait >/dev/null 2>&1; aviary cli create /later yes >/dev/null 2>&1; aviary cli get /kept") == "yes\n"
     former = re.search(r"before-restore-\d+", host.ann("aviary down; aviary restore; aviary up --detach; ! aviary cli get /later"))[0]
     host.ann(f"aviary down; aviary restore {former}; aviary up --detach; aviary cli get /later")
-    [cleanup] = re.findall(r"^ssh \S+ (.*zkCleanup.*)", (places.ROOT / "Documentation/Guides/EMERGENCY.md").read_text(), re.MULTILINE)
-    host.ann(f"ssh 127.0.0.1 {cleanup}")
+    assert "are free at /" in host.ann("aviary clean 1 --ensemble orders")
     assert host.users() == ["aviaryzk"] * 3 and not host("find /var/lib/aviary/orders/? /disk/? ! -user aviaryzk")
     host.ann("aviary down --purge; [ ! -e /var/lib/aviary/orders ]; ! systemctl cat aviary-orders-1")
 

@@ -27,6 +27,7 @@ struct StatusCommand: AsyncParsableCommand {
                     + details.lines.map { "\n" + $0 }.joined()
             )
             for line in found.own?.unreachable() ?? [] { Program.note(line) }
+            for line in found.own?.fullDisks(in: status) ?? [] { Program.note(line) }
             for server in status.servers {
                 for warning in server.warnings where [.health, .former].contains(warning.kind) {
                     Program.note("server \(server.id): \(warning.text)")

@@ -10,37 +10,40 @@ struct StartCommand: AsyncParsableCommand {
     @OptionGroup var servers: ServerOptions
 
     func run() async throws {
-        try await Program.run {
-            var ensemble = try servers.find()
-            var started: [Int] = []
-            // The data may have an older policy, as after a restore.
-            let hasPolicy =
-                ensemble.spec.hasApplications || !ensemble.state.revoked.isEmpty
-            let needsPolicy = hasPolicy && ensemble.status().leader == nil
-            try ensemble.exclusively(for: "start") { ensemble in
-                try ensemble.checkIDs(servers.ids)
-                if let note = ensemble.openRestoreNote { Program.note(note) }
-                for id in servers.ids {
-                    if try ensemble.start(id) {
-                        started.append(id)
-                    } else {
-                        Program.note("server \(id) is already running")
-                    }
+        try await Program.run { try await start() }
+    }
+
+    /// Starts the servers; `isQuiet` leaves standard output to another command.
+    func start(isQuiet: Bool = false) async throws {
+        var ensemble = try servers.find()
+        var started: [Int] = []
+        // The data may have an older policy, as after a restore.
+        let hasPolicy =
+            ensemble.spec.hasApplications || !ensemble.state.revoked.isEmpty
+        let needsPolicy = hasPolicy && ensemble.status().leader == nil
+        try ensemble.exclusively(for: "start") { ensemble in
+            try ensemble.checkIDs(servers.ids)
+            if let note = ensemble.openRestoreNote { Program.note(note) }
+            for id in servers.ids {
+                if try ensemble.start(id) {
+                    started.append(id)
+                } else {
+                    Program.note("server \(id) is already running")
                 }
             }
-            try servers.checkAlive(ensemble, started)
-            servers.report(ensemble, started, "started")
-            try Upkeep(ensemble.folder).adjustSupervisor()
-            guard needsPolicy else { return }
-            let voters = ensemble.spec.servers.count { !$0.isObserver }
-            let (hasLeader, _) = ensemble.wait(seconds: 60) {
-                $0.leader != nil
-            } while: { status in
-                status.servers.count { $0.pid != nil } > voters / 2
-            }
-            if hasLeader {
-                try await Upkeep(ensemble.folder).settleAccess(seconds: 60, Interruption())
-            }
+        }
+        try servers.checkAlive(ensemble, started)
+        if !isQuiet { servers.report(ensemble, started, "started") }
+        try Upkeep(ensemble.folder).adjustSupervisor()
+        guard needsPolicy else { return }
+        let voters = ensemble.spec.servers.count { !$0.isObserver }
+        let (hasLeader, _) = ensemble.wait(seconds: 60) {
+            $0.leader != nil
+        } while: { status in
+            status.servers.count { $0.pid != nil } > voters / 2
+        }
+        if hasLeader {
+            try await Upkeep(ensemble.folder).settleAccess(seconds: 60, Interruption())
         }
     }
 }

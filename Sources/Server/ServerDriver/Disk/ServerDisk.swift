@@ -193,6 +193,9 @@ final class ServerDisk: ReplicaDisk {
     /// Waits for the thread that writes snapshots and the records of clients.
     func finishSnapshotWork() { snapshots.settle() }
 
+    /// Whether a disk is full; never for the observer of a backup, whose old files are the backup.
+    var isFull: Bool { succession == nil && FullDisk.isAt(directories, in: fileSystem) }
+
     /// Removes old snapshots and logs in the background.
     func purge(keeping count: Int, done: @escaping @Sendable (Result<Int, StorageError>) -> Void) {
         snapshots.purge(keeping: count, done: done)

@@ -61,7 +61,8 @@ package enum ServerProgram {
                 in: fileSystem, isCreating: files.configuration.createsDirectories)
             identity = try ServerIdentity(files, directories, fileSystem)
         } catch {
-            complain("error: \(error)", .error, log)
+            let isFull = error.code == .noSpace && guest == nil
+            complain("error: \(error)" + (isFull ? FullDisk.advice : ""), .error, log)
             return 3
         }
         return withExtendedLifetime(lock) {

@@ -293,7 +293,8 @@ final class ReplicaHost {
         case .export(let trace): spanSender?.take(trace)
         case .log(let level, let message): serverLog.write(level, message)
         case .fatal(let code, let reason):
-            serverLog.write(.error, reason)
+            let isFull = code == StorageError.exitCode && disk?.isFull == true
+            serverLog.write(.error, reason + (isFull ? FullDisk.advice : ""))
             ended?(code)
         }
     }
