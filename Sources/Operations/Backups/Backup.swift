@@ -102,6 +102,9 @@ package final class Backup {
     /// What describes a container beside the servers; nil if they run elsewhere.
     package var container: NetworkContainer? { ensemble.container }
 
+    /// Whether the command has ended its last stream with success.
+    var isStreamStored: Bool { stream?.isStored == true }
+
     /// Runs until `isOver`, which waits for some time, returns true.
     package func run(until isOver: (Duration) async -> Bool) async throws {
         defer { writeStatus(isOver: true) }
@@ -369,8 +372,8 @@ package final class Backup {
 
     /// Gives a damaged snapshot a name that no reader of the backup looks for.
     private func setAside(_ snapshot: DataFile) throws(StorageError) {
-        try fileSystem.rename(
-            snapshot.path, to: "\(snapshot.directory)/damaged-\(snapshot.name)")
+        try SetAside.move(
+            snapshot.path, into: snapshot.directory, as: "damaged-" + snapshot.name, in: fileSystem)
     }
 
     private func writeStatus(isOver: Bool = false) {
@@ -380,7 +383,7 @@ package final class Backup {
         // While the ensemble does not answer, the end is that of the earlier run.
         status.complete = watch.complete ?? former?.time
         status.problem = problem ?? (watch.isInStep ? nil : watch.reason)
-        status.isOver = isOver
+        (status.isOver, status.isCopying) = (isOver, watch.isCopying)
         status.since = since
         status.command = stream?.complaint
         status.trial = trial.result

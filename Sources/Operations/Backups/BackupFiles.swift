@@ -4,6 +4,7 @@ import Formats
 import Messages
 internal import ServerHosts
 package import Storage
+internal import SystemCalls
 
 /// The files that a backup writes: the parts of the history, and what its observer starts from.
 ///
@@ -28,13 +29,19 @@ package struct BackupFiles: Sendable {
         self.machine = machine
         parts = BackupParts(path: path)
         try LauncherFile.makeDirectory(path, in: fileSystem)
-        guard try !fileSystem.exists(path + "/version-2") else {
-            throw LauncherError(
-                .misused,
-                "\(path) is the data directory of a server. Choose another folder, on another disk")
+        lock = try BackupFiles.lock(path)
+        if let obstacle = BackupFiles.obstacle(at: path) {
+            let isOfServer = FileStatus(path + "/version-2") != nil
+            let other = isOfServer ? "another folder, on another disk" : "an empty folder"
+            throw LauncherError(.misused, "\(obstacle). Choose \(other)")
         }
+        try fileSystem.makeDirectory(observer)
+    }
+
+    /// Locks the folder of a backup.
+    static func lock(_ path: String) throws -> DirectoryLock {
         do throws(StorageError) {
-            lock = try DirectoryLock(path: path, refusal: "is in use", advice: "")
+            return try DirectoryLock(path: path, refusal: "is in use", advice: "")
         } catch {
             guard error.code != .notFound else {
                 throw LauncherError(.misused, "\(path) is a file. Choose a folder for the backup")
@@ -45,25 +52,27 @@ package struct BackupFiles: Sendable {
                     ++ "\(run: .backup, "--status", ShellWord.quoted(path)). Or choose another folder"
             )
         }
-        try requireOwnNames()
-        try fileSystem.makeDirectory(observer)
     }
 
-    /// Refuses a new folder if files of the user have names that the backup needs.
+    /// Returns why a path cannot be the folder of a backup; it changes nothing.
     ///
-    /// It would overwrite them, or delete them some day.
-    private func requireOwnNames() throws {
-        guard try !fileSystem.exists(observer + "/id"),
-            try BackupFolder.numbers(in: path, of: fileSystem).isEmpty
-        else { return }
-        var names = try fileSystem.list(path).filter {
+    /// Files of the user can have names that the backup needs. It would overwrite them, or delete them
+    /// some day.
+    package static func obstacle(at path: String) -> String? {
+        let (fileSystem, parts) = (POSIXFileSystem(), BackupParts(path: path))
+        guard let status = FileStatus(path) else { return nil }
+        guard status.kind == .directory else { return "\(path) is a file" }
+        if FileStatus(path + "/version-2") != nil {
+            return "\(path) is the data directory of a server"
+        }
+        guard FileStatus(parts.observer + "/id") == nil,
+            (try? BackupFolder.numbers(in: path, of: fileSystem))?.isEmpty == true
+        else { return nil }
+        var names = ((try? fileSystem.list(path)) ?? []).filter {
             $0 == "status.json" || $0.hasPrefix("history-")
         }
-        if try fileSystem.exists(configurationPath) { names.append("observer/zoo.cfg") }
-        guard let name = names.first else { return }
-        throw LauncherError(
-            .misused,
-            "\(path) has a \(name) that belongs to no backup. Choose an empty folder")
+        if FileStatus(parts.configurationPath) != nil { names.append("observer/zoo.cfg") }
+        return names.first.map { "\(path) has a \($0) that belongs to no backup" }
     }
 
     private var observer: String { parts.observer }

@@ -58,9 +58,9 @@ package struct BackupJob {
         settings.keep = directory == nil ? 60_000 : keep?.milliseconds
         settings.clients = { [source] in source.clients(of: $0) }
         let files = try BackupFiles(at: folder)
-        defer {
-            if directory == nil { try? FileTree.remove(folder, in: POSIXFileSystem()) }
-        }
+        // A single backup has just seen its data on the servers.
+        var isStored = true
+        defer { if directory == nil { TemporaryBackup.end(folder, isStored: isStored, say: say) } }
         let backup = try await Backup(to: files, settings, say: say) { [source] in
             try await source.find()
         }
@@ -100,9 +100,17 @@ package struct BackupJob {
                 "To restore from the stream: unpack it with 'tar -x' in an empty folder, then: "
                     ++ "\(restore("FOLDER"))")
         }
-        guard !isSingle else { return }
+        var hasLeftovers = directory == nil
+        func removeLeftovers() {
+            guard hasLeftovers, backup.watch.isInStep else { return }
+            hasLeftovers = false
+            TemporaryBackup.removeLeftovers(beside: folder, say: say)
+        }
+        guard !isSingle else { return removeLeftovers() }
+        defer { isStored = backup.isStreamStored }
         try await backup.run { time in
             record.update()
+            removeLeftovers()
             return await isOver(time)
         }
     }
@@ -137,32 +145,5 @@ package struct BackupJob {
         {
             throw LauncherError("the backup was not stored: \(problem)")
         }
-    }
-}
-
-/// A backup whose files only matter while the program runs: a command keeps what it needs.
-private enum TemporaryBackup {
-    /// No user names a backup like this, so no backup of a user is removed.
-    private static let prefix = ".aviary-stream-"
-
-    /// Returns a folder that does not exist yet, and removes those of killed programs.
-    static func newFolder() -> String {
-        let parent = Files.temporaryFolder
-        let fileSystem = POSIXFileSystem()
-        for name in (try? fileSystem.list(parent)) ?? [] where name.hasPrefix(prefix) {
-            // The folder of a running program is locked, and that of another user is not writable.
-            let path = parent + "/" + name
-            guard isOwn(path) else { continue }
-            if (try? BackupFiles(at: path)) != nil { try? FileTree.remove(path, in: fileSystem) }
-        }
-        return "\(parent)/\(prefix)\(String(UInt64.random(in: .min ... .max), radix: 36))"
-    }
-
-    /// Whether this is a folder of this user.
-    ///
-    /// Another user could put links into theirs while it is removed.
-    private static func isOwn(_ path: String) -> Bool {
-        let status = FileStatus(path, followingLink: false)
-        return status?.kind == .directory && status?.owner == OwnProcess.effectiveUser
     }
 }

@@ -25,6 +25,8 @@ package struct BackupStatus: Equatable, Sendable {
     package var problem: String?
     /// What is wrong with the command that gets the stream; nil if all is well.
     package var command: String?
+    /// Whether the observer gets the data of the ensemble now; the file does not have this.
+    var isCopying = false
     /// Whether the backup has ended.
     package var isOver = false
     /// Whether it was meant to end: `--once`.

@@ -19,6 +19,7 @@ package final class SpecBackup {
 
     private init(_ folder: EnsembleFolder, _ report: BackupReport) {
         (self.folder, self.report) = (folder, report)
+        self.report.writer = OwnProcess.id
     }
 
     /// Runs until the key changes, or until `isOver`, which waits for some time, returns true.
@@ -45,8 +46,11 @@ package final class SpecBackup {
         job.report = own.take
         defer { own.finish() }
         do {
-            if let path = spec.folder, present.state.identity != nil {
-                try requireKnownOwner(of: path)
+            let home = EnsembleHome(folder.home)
+            if let path = spec.folder, present.state.identity != nil,
+                let handover = BackupHandover(path, to: present.state.identities, in: home)
+            {
+                say("\(HistoryText.time(WallClock.milliseconds())) \(try handover.perform())")
             }
             try await job.run(
                 advise: { _ in },
@@ -63,19 +67,11 @@ package final class SpecBackup {
         }
     }
 
-    /// Refuses a backup that may be that of a lost ensemble: a new, empty one would become its end.
-    private static func requireKnownOwner(of path: String) throws {
-        guard BackupFolder.ensemble(of: path, in: POSIXFileSystem()) == nil,
-            try BackupFolder(path, in: POSIXFileSystem()).newest != nil
-        else { return }
-        throw LauncherError(
-            .misused, "\(path) has a backup that does not name its ensemble. Choose another folder")
-    }
-
     private func take(_ status: BackupStatus, delivered: Int64?) {
         report.complete = delivered ?? report.complete
         report.problem = status.problem ?? status.command
         report.trial = status.trial ?? report.trial
+        (report.hasCommandFailed, report.isCopying) = (status.command != nil, status.isCopying)
         guard MonotonicClock.seconds() >= nextReport else { return }
         nextReport = MonotonicClock.seconds() + 1
         do {
@@ -94,6 +90,7 @@ package final class SpecBackup {
     }
 
     private func finish() {
+        (report.hasCommandFailed, report.isCopying) = (false, false)
         publish()
         let end = DispatchTime.now() + .seconds(5)
         for writer in writers.values { _ = writer.group.wait(timeout: end) }
@@ -103,7 +100,7 @@ package final class SpecBackup {
     private func publish() {
         guard let spec = try? folder.state.spec, spec.backup != nil else { return }
         LauncherFile.writeNote(
-            report.stored.text + "\n", to: folder.backupReportPath, POSIXFileSystem())
+            report.file.text + "\n", to: folder.backupReportPath, POSIXFileSystem())
         for server in ServerFolder.all(of: spec, in: folder.path) {
             let id = server.server.id
             let writer = writers[id] ?? (DispatchQueue(label: "note"), DispatchGroup())

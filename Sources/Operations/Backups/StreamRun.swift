@@ -89,6 +89,9 @@ final class StreamRun: Sendable {
     /// Whether the command has ended and does not start again.
     var isOver: Bool { state.withLock { $0.isOver } }
 
+    /// Whether the command has ended, and has stored everything.
+    var isStored: Bool { state.withLock { $0.isOver && $0.delivery.problem == nil } }
+
     /// Ends the stream after what the backup has now.
     func stop() { state.withLock { ($0.isStopped, $0.isSilenceTold) = (true, false) } }
 
@@ -141,7 +144,10 @@ final class StreamRun: Sendable {
             }
         }
         // The backup has grown while the command stored the last stream.
-        if state.withLock({ $0.isRotated }), let problem = runOnce() { say(problem) }
+        if state.withLock({ $0.isRotated }), let problem = runOnce() {
+            state.withLock { $0.delivery.failed(problem) }
+            say(problem)
+        }
         state.withLock { $0.isOver = true }
     }
 

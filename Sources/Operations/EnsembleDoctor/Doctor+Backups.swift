@@ -54,32 +54,6 @@ extension Doctor {
         }
     }
 
-    /// Judges the backup that the spec asks for; no other backup makes up for it.
-    static func examine(_ report: BackupReport, in state: EnsembleState) -> [Finding] {
-        let folder = state.folder
-        let log: Message =
-            report.elsewhere.map { "on \($0), type: \(run: .doctor)" }
-            ?? Message("tail \(ShellWord.quoted(folder.backupLogPath))")
-        let text = "the \(report.summary)"
-        var findings: [Finding] = []
-        if !report.isRunning {
-            let start: Message = "\(run: .up, "--detach", "--ensemble", folder.name)"
-            findings.append(
-                Finding(
-                    "backup-stopped", .warning, text, remedy: report.problem == nil ? start : log))
-        } else if report.lag ?? report.time - report.begun > BackupStatus.behindMax {
-            findings.append(Finding("backup-behind", .warning, text, remedy: log))
-        } else if let problem = report.problem, problem.hasPrefix(RecordCopy.complaint) {
-            findings.append(Finding("record-behind", .warning, problem, remedy: log))
-        }
-        guard let reason = report.trial?.problem else { return findings }
-        let apply = Remedy(.apply, [state.specFile.map(ShellWord.quoted) ?? "SPEC"])
-        return findings + [
-            failedTrial(
-                reason, remedy: "write a new folder for the backup into the spec, then: \(apply)")
-        ]
-    }
-
     /// Returns a finding if this user cannot make or write the backup's folder.
     package static func backupFolder(of spec: EnsembleSpec) -> [Finding] {
         guard let path = spec.backup?.folder,
@@ -95,7 +69,7 @@ extension Doctor {
         ]
     }
 
-    private static func failedTrial(_ reason: String, remedy: Message) -> Finding {
+    static func failedTrial(_ reason: String, remedy: Message) -> Finding {
         Finding(
             "backup-trial-failed", .error, "the trial restore of the backup has failed: \(reason)",
             remedy: remedy)

@@ -21,7 +21,7 @@ extension Doctor {
         var ensemble = ensemble
         try ensemble.refresh()
         var facts = try DoctorVisit(ensemble).facts()
-        let backup = ensemble.backupReport.map { examine($0, in: ensemble.state) }
+        let backup = specBackup(of: ensemble)
         if backup == nil { facts.findBackups(of: ensemble.state, in: home) }
         facts.readCertificates(of: ensemble)
         let lost = ensemble.state.lostAddress.map {
@@ -78,7 +78,8 @@ extension Doctor {
         var visit = SpecVisit(spec, file: file, home: home, binary: binary)
         var facts = try await visit.facts()
         facts.readCertificates(of: spec)
-        return examine(facts) + zones(of: spec) + unknownSpares(of: spec) + backupFolder(of: spec)
+        return examine(facts) + zones(of: spec) + unknownSpares(of: spec)
+            + checkBackup(of: spec, file: file, in: home)
     }
 
     /// Returns the warnings about the certificates of servers on this machine, and whether one between

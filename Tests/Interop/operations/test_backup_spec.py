@@ -138,7 +138,7 @@ def test_a_wrong_tree_fails_the_trial_and_a_new_folder_repairs_it(aviary, superv
     aviary.do("backup", "--status", tmp_path / "backup", code=1)
     shutil.copytree(tmp_path / "backup/history-1", tmp_path / "nameless/history-1")
     aviary.do("apply", spec_with(tmp_path, tmp_path / "nameless"))
-    reported(aviary, lambda backup: "does not name its ensemble" in backup["problem"])
+    eventually((tmp_path / "nameless/earlier-unnamed/history-1/since").exists)
     aviary.do("up", spec_with(tmp_path, tmp_path / "new"), "--detach")
     measured(aviary, lambda found: found["trial_ok"] == 1)
     assert (tmp_path / "new/history-1/since").exists()
@@ -200,7 +200,7 @@ def test_the_backup_continues_after_all_disks_were_lost(lost, aviary, supervise,
         aviary.do("down", "--purge")
         supervisor.wait(60)
         supervisor = supervise(spec)
-        reported(aviary, lambda backup: "another ensemble" in (backup["problem"] or ""))
+        reported(aviary, lambda backup: backup["completeMs"])
     else:
         supervisor.kill()
         for number, server in aviary.servers().items():

@@ -1,5 +1,6 @@
 import ArgumentParser
 import EnsemblePlan
+import Ensembles
 import Formats
 import Kubernetes
 import Messages
@@ -7,6 +8,7 @@ import Reconciler
 import Runtimes
 import Specs
 import Supervision
+import SystemCalls
 
 /// The subcommand `aviary apply [SPEC|FILE]`.
 struct ApplyCommand: AsyncParsableCommand {
@@ -58,14 +60,25 @@ struct ApplyCommand: AsyncParsableCommand {
                 _ = try await options.undoACLs(at: server, isPlan: false)
                 return
             }
-            let path = source
-            var source = try DesiredStateSource(
-                path, options, isExclusive: true, undoesACLs: undoesACLs)
-            defer { source.lock?.release() }
-            source.dropsPlainClients = dropPlainClients
-            if let version = source.madeFor { try await check(source, version, path ?? "FILE") }
-            try await options.apply(source)
+            let begun = WallClock.milliseconds()
+            // The supervisor starts a backup only after the change has released its lock.
+            let (upkeep, outdated) = try await change()
+            upkeep?.noteBackup(since: begun, outdated: outdated)
         }
+    }
+
+    /// Carries out the change; also returns the process of a backup whose key it has edited.
+    private func change() async throws -> (Upkeep?, outdated: Int32?) {
+        let path = source
+        var source = try DesiredStateSource(
+            path, options, isExclusive: true, undoesACLs: undoesACLs)
+        defer { source.lock?.release() }
+        source.dropsPlainClients = dropPlainClients
+        if let version = source.madeFor { try await check(source, version, path ?? "FILE") }
+        let upkeep = source.isLocal ? Upkeep(options.ensemble.place.home.folder(source.name)) : nil
+        let outdated = upkeep?.backupProcess(outdatedBy: source.wanted)
+        try await options.apply(source)
+        return (upkeep, outdated)
     }
 
     /// Gives up the interrupted change: the current state becomes the desired state.

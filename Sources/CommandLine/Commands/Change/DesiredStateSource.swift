@@ -132,7 +132,8 @@ struct DesiredStateSource {
             let folder = try home.find(options.ensemble.name ?? spec.name, namedIn: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
-            Doctor.noteBackupFolder(of: spec)
+            // After a change, 'apply' says more.
+            if !isExclusive { Doctor.noteBackupFolder(of: spec) }
             if isExclusive { try SharedRecord(folder).correctLogin(from: spec) }
             let lock = try lock(folder)
             if isExclusive {
@@ -317,9 +318,7 @@ extension ChangeOptions {
 extension Doctor {
     /// Warns if the backup of a spec cannot write its folder.
     static func noteBackupFolder(of spec: EnsembleSpec) {
-        for finding in backupFolder(of: spec) {
-            Program.note("warning: \(finding.text). Next: \(finding.remedy)" as Message)
-        }
+        for finding in backupFolder(of: spec) { Program.note(finding.warning) }
     }
 }
 

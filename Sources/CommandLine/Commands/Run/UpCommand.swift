@@ -94,7 +94,7 @@ struct UpCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             let begun = MonotonicClock.seconds()
-            let interruption = Interruption()
+            let (interruption, wallBegun) = (Interruption(), WallClock.milliseconds())
             let wanted = try spec.map { try SpecFile.read($0) }
             let folder = try folder(wanted)
             CommandHints.concern(folder.name, in: ensemble.place.home)
@@ -102,6 +102,7 @@ struct UpCommand: AsyncParsableCommand {
             Upkeep(folder).settlePurges()
             // Servers can serve although a host is lost, and then they need the supervisor most.
             defer { if detach, !interruption.hasCome { Upkeep(folder).noteOrAdjustSupervisor() } }
+            let outdated = Upkeep(folder).backupProcess(outdatedBy: wanted)
             let (chosen, started) = try ChangeLock.beginning(folder, for: "up") {
                 try start(wanted, in: folder)
             }
@@ -116,13 +117,13 @@ struct UpCommand: AsyncParsableCommand {
                 )
             }
             chosen.noteUnfinishedChange()
-            Doctor.noteBackupFolder(of: chosen.spec)
             for finding in Doctor.services(of: chosen) {
                 Program.note("\(finding.text). To change that, \(finding.remedy)" as Message)
             }
             try makeCurrent(chosen.folder.name)
             CommandHints.concern(folder.name, in: ensemble.place.home)
             if detach { try Upkeep(folder).adjustSupervisor() }
+            Upkeep(folder).noteBackup(since: wallBegun, outdated: outdated, isStarted: detach)
             let isAlone =
                 detach && SupervisorProcess(folder) == nil && chosen.supervisorElsewhere == nil
             if chosen.spec.hasOwnCA { TLSCommand.introduce(folder, isUnsupervised: isAlone) }

@@ -63,6 +63,24 @@ struct Upkeep {
         }
     }
 
+    /// Returns the process of the spec's backup, if `wanted` has another key and so ends it.
+    func backupProcess(outdatedBy wanted: EnsembleSpec?) -> Int32? {
+        guard let wanted, (try? folder.state.spec)?.backup != wanted.backup else { return nil }
+        return BackupReport.process(in: folder)
+    }
+
+    /// Says if the spec's backup does not run, and where an older backup in its folder has gone.
+    ///
+    /// `isStarted` is false if this command runs the supervisor itself, afterwards.
+    func noteBackup(since begun: Int64, outdated: Int32? = nil, isStarted: Bool = true) {
+        guard let ensemble = try? ManagedEnsemble(folder) else { return }
+        let notes =
+            isStarted
+            ? Doctor.backupNotes(of: ensemble, since: begun, outdated: outdated)
+            : Doctor.backupForecast(of: ensemble)
+        for note in notes { Program.note(note) }
+    }
+
     /// Does what `adjustSupervisor` does, for a command whose own result must stay.
     func noteOrAdjustSupervisor() {
         do { try adjustSupervisor() } catch {

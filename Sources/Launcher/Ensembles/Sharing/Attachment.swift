@@ -19,13 +19,16 @@ package struct Attachment {
     /// Attaches from the folder of a backup, or from a copy of its record.
     package func attach(backup path: String) throws -> EnsembleFolder {
         let file = path.hasSuffix(".json") ? path : "\(path)/\(SealedRecord.fileName)"
-        guard let record = try SealedRecord.text(in: file) else {
+        // A new ensemble may have taken the folder over. The key chooses among the records.
+        let earlier = EarlierBackups.all(in: path).map { "\($0)/\(SealedRecord.fileName)" }
+        let records = try ([file] + earlier).compactMap { try SealedRecord.text(in: $0) }
+        guard !records.isEmpty else {
             throw LauncherError(
                 .wrong,
                 "\(file) is missing or damaged. To restore the data alone, start a new ensemble, stop "
                     ++ "it, and type: \(run: .restore, path)")
         }
-        let folder = try install([record], from: path, login: nil)
+        let folder = try install(records, from: path, login: nil)
         if file != path { try folder.store.update { $0.backups.moveToEnd(path) } }
         return folder
     }

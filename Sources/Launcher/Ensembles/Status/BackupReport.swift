@@ -66,6 +66,14 @@ package struct BackupReport: Equatable, Sendable {
     /// The machine that keeps the backup; nil if that is this one.
     package var elsewhere: String?
     package var isRunning = false
+    /// Whether the backup's command has failed or reads nothing, and has not worked since.
+    package var hasCommandFailed = false
+    /// Whether the backup gets the whole tree now, which can take long.
+    package var isCopying = false
+    /// The process that has written the file; nil for one of an earlier release.
+    package var writer: Int32?
+    /// When it has done that; nil if there is no file.
+    package var written: Int64?
 
     package init(folder: String?, at time: Int64) {
         (self.folder, self.time, begun) = (folder, time, time)
@@ -75,7 +83,13 @@ package struct BackupReport: Equatable, Sendable {
     package var lag: Int64? { complete.map { max(0, time - $0) } }
 
     /// The content of the file.
-    package var stored: JSONValue {
+    package var file: JSONValue {
+        stored.setting("commandFailed", .bool(hasCommandFailed))
+            .setting("copying", .bool(isCopying))
+            .setting("writer", JSONValue(writer.map { Int($0) }))
+    }
+
+    private var stored: JSONValue {
         .fields([
             "folder": JSONValue(folder), "begunMs": .number(begun),
             "completeMs": JSONValue(complete.map { Int($0) }), "problem": JSONValue(problem),
@@ -164,6 +178,10 @@ extension ManagedEnsemble {
         func time(_ key: String) -> Int64? { json[key]?.integer.map { Int64(max(0, $0)) } }
         (report.begun, report.complete) = (time("begunMs") ?? report.time, time("completeMs"))
         (report.problem, report.trial) = (json["problem"]?.string, TrialResult(json["trial"]))
+        report.hasCommandFailed = json["commandFailed"] == .bool(true)
+        report.isCopying = json["copying"] == .bool(true)
+        report.writer = json["writer"]?.integer.flatMap { Int32(exactly: $0) }
+        report.written = FileChange.nanoseconds(folder.backupReportPath).map { $0 / 1_000_000 }
         return report
     }
 

@@ -26,7 +26,7 @@ package struct EnsembleRestore {
 
     private let home: EnsembleHome
     let output: RecoveryOutput
-    private let findEnsemble: () throws -> ManagedEnsemble
+    let findEnsemble: () throws -> ManagedEnsemble
 
     package init(
         in home: EnsembleHome, _ output: RecoveryOutput,
@@ -69,13 +69,14 @@ package struct EnsembleRestore {
             restoration.reachesAllServers = true
             RestoredEpochs(in: home, at: now)
                 .rememberIfPossible(restoration.nextEpoch(at: now), output)
+            if source.isForeign(to: found.state) { found.endPartsOfBackups() }
             try found.restore(keepingFormerAs: former) { directories, fileSystem in
                 try restoration.write(to: directories, in: fileSystem, at: now)
             }
             // A new ensemble continues the backup that its spec names.
             if source.isForeign(to: found.state), let identity = source.ensemble,
                 let own = found.spec.backup?.folder.flatMap(Files.resolved),
-                own == Files.resolved(source.name)
+                ([own] + EarlierBackups.all(in: own)).contains(Files.resolved(source.name) ?? "")
             {
                 try found.folder.store.update { $0.formerIdentities.append(identity) }
             }
@@ -140,7 +141,9 @@ package struct EnsembleRestore {
     func findSource() throws -> RestoreSource {
         do {
             let source =
-                try data.map { try former($0) ?? RestoreSource($0, to: moment, output) }
+                try (earlierBackup() ?? data).map {
+                    try former($0) ?? RestoreSource($0, to: moment, output)
+                }
                 ?? RestoreSource.known(to: findEnsemble(), moment, output)
             source.tell(about: moment, output)
             return source

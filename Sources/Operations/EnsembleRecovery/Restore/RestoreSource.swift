@@ -137,7 +137,11 @@ struct RestoreSource {
                 return try RestoreSource(place, named: name, of: place.ensemble, to: moment)
             }
         }
-        for path in found.state.backups {
+        let earlier = (found.spec.backup?.folder.map(EarlierBackups.all) ?? []).filter {
+            BackupFolder.ensemble(of: $0, in: POSIXFileSystem()).map(
+                found.state.identities.contains) == true
+        }
+        for path in found.state.backups + earlier {
             attempt("the backup") { try RestoreSource(path, to: moment, output) }
         }
         guard let best = sources.max(by: { $0.restoration.target < $1.restoration.target }) else {
