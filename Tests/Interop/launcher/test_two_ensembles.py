@@ -19,6 +19,7 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
     "up": (["--detach", "--timeout", "1"], {1}),
     "down": ([], {0}),
     "attach": (["no-such-backup/record.json", "--key", "no-such-key"], {65}),
+    "clean": (["1"], {0}),
     "start": (["1"], {1}),
     "stop": (["1"], {0}),
     "restart": (["1"], {1}),

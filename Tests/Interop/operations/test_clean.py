@@ -55,15 +55,14 @@ def require_data(kazoo: Callable, addresses: str, version: int) -> None:
 
 def cure(aviary: Launcher, kazoo: Callable, disk: pathlib.Path) -> None:
     """Lets the only server die of its full disk, and types what `status` advises."""
-    addresses = aviary.addresses()
+    addresses, pid = aviary.addresses(), aviary.servers()[1]["pid"]
     version = overflow(kazoo, addresses, disk)
-    eventually(lambda: aviary.servers()[1]["state"] == "dead", 60, "the end of the server")
+    # A container engine starts the server again and again.
+    eventually(lambda: aviary.servers()[1]["pid"] != pid, 60, "the end of the server")
     fill(disk)
     words = advised(aviary("status")[2], "clean")
     assert any(each["remedy"].startswith("aviary clean 1 -e") for each in json.loads(aviary("doctor", "--json")[1]))
-    text = aviary.do(*words)
-    print(text)
-    assert "old files" in text and "started" in text
+    assert "old files" in aviary.do(*words)
     aviary.do("wait")
     require_data(kazoo, addresses, version)
 
@@ -112,7 +111,7 @@ def test_a_full_disk_of_a_zoo_cfg(aviary: Launcher, kazoo: Callable, tmp_path: p
         server = start()
         version = overflow(kazoo, f"127.0.0.1:{port}", disk)
         assert server.wait(60) == 10
-        log = (tmp_path / "log").read_text()
+        log = (tmp_path / "log").read_text().split(" ERROR ")[-1]
         aviary.do(*advised(log.replace("ZOO_CFG)", str(config)), "clean", 1))
         start()
         require_data(kazoo, f"127.0.0.1:{port}", version)
@@ -146,7 +145,7 @@ def test_a_full_volume_of_the_image(module_engine: engines.Engine, kazoo: Callab
     disk.mkdir()
     with small_disk(disk, 64):
         try:
-            server = engine.run("-v", f"{disk}/data:/data", "-v", f"{disk}/datalog:/datalog", "-p", f"127.0.0.1:{port}:2181", "-e",
+            server = engine.run("--user", "0", "-v", f"{disk}/data:/data", "-v", f"{disk}/datalog:/datalog", "-p", f"127.0.0.1:{port}:2181", "-e",
                                 "ZOO_CFG_EXTRA=snapCount=10", "-e", "ZOO_AUTOPURGE_PURGEINTERVAL=0", engine.image).wait_ready()
             assert "deleted nothing" in server.exec("aviary", "clean")
             version = overflow(kazoo, f"127.0.0.1:{port}", disk)

@@ -13,7 +13,7 @@ package import Storage
 package struct DiskCleaning {
     /// With less free space, a server stops again at once.
     package static let freeBytesMin: Int64 = 1 << 20
-    /// A dead server with less free space has probably run out of it.
+    /// With less free space, a disk counts as full.
     static let suspectBytesMax: Int64 = 16 << 20
     /// The deepest level of a folder that is measured; links can form a loop.
     private static let depthMax = 6
@@ -121,16 +121,18 @@ package struct DiskCleaning {
 }
 
 extension ManagedEnsemble {
-    /// Returns a sentence for each dead server whose disk is full.
+    /// Returns a sentence for each server whose disk is full.
+    ///
+    /// An engine or systemd restarts such a server again and again, so it need not be dead.
     package func fullDisks(in status: EnsembleStatus) -> [Message] {
-        let dead = status.servers.filter { $0.hasStopped && !$0.isStoppedOnPurpose }.map(\.id)
-        return servers.filter { dead.contains($0.server.id) }.compactMap { server in
+        let ids = status.servers.filter { $0.problem == nil && !$0.isStoppedOnPurpose }.map(\.id)
+        return servers.filter { ids.contains($0.server.id) }.compactMap { server in
             let full = [server.dataDirectory, server.server.dataLogDir].compactMap(\.self).first {
                 (try? server.fileSystem.freeSpace(at: $0)) ?? .max < DiskCleaning.suspectBytesMax
             }
             let id = server.server.id
             return full.map {
-                "server \(id): the disk of \($0) is full. To make room and start the server: "
+                "server \(id): the disk of \($0) is full. To make room: "
                     ++ "\(run: .clean, id, "--ensemble", folder.name)"
             }
         }

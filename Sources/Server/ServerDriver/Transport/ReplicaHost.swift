@@ -105,7 +105,8 @@ final class ReplicaHost {
     /// Handles a written piece of a snapshot, or a failure.
     func snapshotWritten(_ error: StorageError?) {
         if let error {
-            tell { $0.snapshotFailed(String(describing: error), $1) }
+            let advice = error.code == .noSpace && disk?.isFull == true ? FullDisk.advice : ""
+            tell { $0.snapshotFailed(String(describing: error) + advice, $1) }
         } else {
             tell { $0.snapshotChunkWritten($1) }
         }
