@@ -6,7 +6,7 @@ import pytest
 
 from harness.hosts import Hosts
 from harness.life.members import BAD_HOST, Walk
-from harness.life.slips import wrong_current_ensemble, wrong_folder
+from harness.life.slips import wrong_current_ensemble, wrong_folder, wrong_order
 from harness.life.steps import complete_backup, cure, go_back, live, restore, use_standby
 from harness.life.world import World
 
@@ -45,7 +45,7 @@ def test_slips(runtime: str, request: pytest.FixtureRequest, tmp_path: pathlib.P
     world.spec |= {"tls": "auto", "supervise": True, "backup": {"folder": str(world.backup)}}
     try:
         world.begin()
-        for step in (wrong_folder, wrong_current_ensemble) * 2:
+        for step in (wrong_folder, wrong_current_ensemble, wrong_order, wrong_folder, wrong_current_ensemble):
             step(world)
             world.check()
         complete_backup(world)

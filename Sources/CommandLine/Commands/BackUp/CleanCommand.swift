@@ -14,9 +14,9 @@ struct CleanCommand: AsyncParsableCommand {
         commandName: "clean", abstract: "Make room on a full disk, and start its server again.",
         discussion: """
             Deletes the oldest snapshots and logs until the disk has room. The newest sound snapshot \
-            and the log after it always stay, and so do folders that were set aside. In a container, \
-            or with --ensemble ZOO_CFG, it cleans that server and starts nothing. Exit code 1 if a \
-            disk is still full.
+            and the log after it always stay, and so do folders that were set aside, other than \
+            cut-ZXID. In a container, or with --ensemble ZOO_CFG, it cleans that server and starts \
+            nothing. Exit code 1 if a disk is still full.
             """)
 
     @Argument(help: "The ids of the servers. Default: all.", completion: .serverIDs)

@@ -9,7 +9,8 @@ package import Storage
 /// Makes room on the disks of a server, and only reads and deletes: there may be no byte free.
 ///
 /// It deletes what a server with autopurge would (`SpacePurge`): files whose transactions a newer
-/// snapshot has. Data that was set aside can be the only copy, so it is only measured.
+/// snapshot has, and last of all what the server has cut off without an alarm. Other data that was set
+/// aside can be the only copy, so it is only measured.
 package struct DiskCleaning {
     /// With less free space, a server stops again at once.
     package static let freeBytesMin: Int64 = 1 << 20
@@ -74,7 +75,8 @@ package struct DiskCleaning {
                 .map { "\(folder)/\($0)" }
         }
         let own = roots.flatMap {
-            paths(in: $0, ["before-"]) + paths(in: $0 + "/version-2", ["differing-", "diverged-"])
+            paths(in: $0, ["before-"])
+                + paths(in: $0 + "/version-2", [""]).filter { FormerHistory.Label(path: $0) != nil }
         }
         // Where the launcher keeps its state, that folder also has an empty file for each former id.
         let former = (removed.map { paths(in: $0, [""]) } ?? []).filter {

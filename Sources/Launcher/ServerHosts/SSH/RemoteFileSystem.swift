@@ -30,6 +30,8 @@ final class RemoteFileSystem: FileSystem, TreeRemover, PrivateFileSystem {
         _ = try remote.ask(["rename", path, newPath])
     }
     func remove(_ path: String) throws(StorageError) { _ = try remote.ask(["remove", path]) }
+    func removeDirectory(_ path: String) throws(StorageError) { try removeTree(path) }
+
     func removeTree(_ path: String) throws(StorageError) {
         if try exists(path) { _ = try remote.ask(["removetree", path]) }
     }

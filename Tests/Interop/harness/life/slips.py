@@ -1,7 +1,8 @@
-"""Slips of the operator: a purge that is meant for another ensemble. The advice that it prints must bring all data back."""
+"""Slips of the operator: a purge that is meant for another ensemble, or servers in the wrong order. The advice must bring all data back."""
 import json
 import re
 import shlex
+import subprocess
 
 from .. import places
 from .world import World
@@ -48,3 +49,25 @@ def wrong_current_ensemble(world: World) -> None:
     start_trial(world)
     world.do("use", world.spec["ensemble"])
     purge_and_undo(world)
+
+
+def wrong_order(world: World) -> None:
+    """The operator keeps one server's data, empties the others, and starts those first."""
+    world.stop_application()
+    rows = world.aviary.status()["servers"]
+    kept = next(row for row in rows if row["mode"] == "leader")
+    name = world.spec["ensemble"]
+    world.do("down", "--ensemble", name)
+    for row in rows:
+        if row is not kept:
+            host = world.hosts.state(int(row["client"].partition(":")[0].rpartition(".")[2])) if world.hosts else world.aviary.folder / "home"
+            subprocess.run(["rm", "-r", host / name / str(row["id"]) / "data/version-2"], check=True)
+    world.type("start", *(row["id"] for row in rows if row is not kept), "--ensemble", name, "--timeout", 3)
+    world.type("start", kept["id"], "--ensemble", name, "--timeout", 3)
+    code, out, err = world.type("status", "--ensemble", name)
+    assert code == 69, "the empty servers have begun a history"
+    for _ in range(3):
+        _, out, err = world.type(*shlex.split(re.findall(r"aviary (recover[^\n'.#]*)", out + err)[-1]))
+        if "serves again" in out:
+            return world.start_application()
+    raise AssertionError(f"the advice has no end: {out}{err}")

@@ -10,7 +10,7 @@ from .. import closed, places, trees
 from ..full import Filler
 from ..launcher import steps_until
 from ..waiting import eventually
-from .slips import wrong_current_ensemble, wrong_folder
+from .slips import wrong_current_ensemble, wrong_folder, wrong_order
 from .world import World
 
 
@@ -305,7 +305,8 @@ def use_standby(world: World) -> bool | None:
 
 
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
-         use_old_copy, two_machines, move_leader, share, revoke, cure, use_standby, go_back, wrong_folder, wrong_current_ensemble)
+         use_old_copy, two_machines, move_leader, share, revoke, cure, use_standby, go_back, wrong_folder, wrong_current_ensemble,
+         wrong_order)
 
 
 def live(world: World, count: int) -> None:
