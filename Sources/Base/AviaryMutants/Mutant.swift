@@ -196,6 +196,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case ownEpochCutSilently
     /// A server raises no alarm if the leader lacks transactions that it has seen committed.
     case commitsCutSilently
+    /// A server ignores that the leader's history passes its own over.
+    case forkIgnored
     /// A server raises no alarm if the top of the leader's tree cannot have come from its own.
     case otherTreeTakenSilently
     /// Empty servers do not vote for a server that has run standalone.

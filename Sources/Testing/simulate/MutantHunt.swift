@@ -106,7 +106,7 @@ struct MutantHunt {
             [
                 .cutEndDeleted, .replacedHistoryDeleted, .sharedLogCut, .divergedHistoryPurged,
                 .ownEpochCutSilently, .commitsCutSilently, .otherTreeTakenSilently,
-                .standaloneRefused, .emptyServersStand,
+                .standaloneRefused, .emptyServersStand, .forkIgnored,
             ].contains(self)
         }
 

@@ -73,7 +73,8 @@ struct RefusedTruncationTests {
         #expect(holds(leader.replica.tree, .named(after: Self.common[0])))
         #expect(!holds(leader.replica.tree, .named(after: Self.own[0])))
         let after = try names(leader).filter { !$0.hasSuffix("Epoch") }
-        #expect(after == ["snapshot.\(Self.common[2].hex)"])
+        let hex = Self.common[2].hex
+        #expect(Set(after) == ["snapshot.\(hex)", "cut-\(hex)"])
     }
 
     @Test func `a crash before the snapshot is saved keeps the old data`() throws {

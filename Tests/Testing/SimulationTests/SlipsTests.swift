@@ -1,7 +1,7 @@
 import Simulation
 import Testing
 
-/// The seed chooses one of six first slips, and random ones follow.
+/// The seed chooses one of seven first slips, and random ones follow.
 @Test(arguments: Part.of(1...600 as ClosedRange<UInt64>, few: 12))
 func `no server deletes a write that has survived an operator's slips`(seed: UInt64) {
     let report = SimulationRun(.slips, seed: seed).report()

@@ -108,6 +108,16 @@ struct History {
         epochChanges.last { $0.before < zxid && zxid < $0.after && !zxid.isEpochStart }?.before
     }
 
+    /// Returns the last zxid before `zxid`, if this history certainly passes that transaction over.
+    func lastShared(with zxid: Zxid) -> Zxid? {
+        if let kept = lastKept(before: zxid) { return kept }
+        let index = recent.index(atOrAfter: zxid)
+        guard !zxid.isEpochStart, index < recent.count, recent[index].zxid != zxid,
+            let before = index > 0 ? recent[index - 1].zxid : recentBase, before < zxid
+        else { return nil }
+        return before
+    }
+
     /// Returns whether `zxid` may follow `previous`: as the next of its epoch, or the first of a
     /// later one.
     ///

@@ -1,3 +1,4 @@
+import AviaryJute
 import AviaryMutants
 package import AviaryRecords
 
@@ -9,15 +10,30 @@ struct OwnHistory {
     let last: Zxid
     /// The last transaction that is known to be committed.
     let committed: Zxid
-    /// The transaction after which the leader has ordered a cut; nil without such an order.
-    let cutAfter: Zxid?
+    /// Whether the leader has ordered a cut.
+    let isCut: Bool
+    /// The leader lacks what this server has after this zxid; nil if the leader has not said so.
+    let shared: Zxid?
     /// Whether the leader says that an administrator has restored its database.
     let isReplacedOnPurpose: Bool
 
     init(_ history: History, order: QuorumPacket) {
         (last, committed) = (history.lastLogged, history.committed)
-        cutAfter = order.kind == .truncate ? order.zxid : nil
-        isReplacedOnPurpose = order.kind == .snapshot && order.data == QuorumPacket.restoreMark
+        let mark = order.kind == .snapshot ? SnapshotMark(order.data ?? []) : nil
+        isCut = order.kind == .truncate
+        isReplacedOnPurpose = mark == .restored
+        if case .shared(let zxid) = mark, !Mutant.forkIgnored.isOn {
+            shared = zxid
+        } else {
+            shared = isCut ? order.zxid : nil
+        }
+    }
+
+    /// Returns whether the first order of a leader of `epoch` shows that it lacks a commit.
+    func losesCommits(under epoch: Epoch) -> Bool {
+        // Apache ZooKeeper's leader can order a cut before its own latest commits, and send them again.
+        committed.epoch < epoch && shared ?? committed < committed
+            && !Mutant.commitsCutSilently.isOn
     }
 
     /// Returns whether a leader of `epoch`, whose history ends with `end`, has another history.
@@ -30,25 +46,84 @@ struct OwnHistory {
         {
             return true
         }
-        // Apache ZooKeeper's leader can order a cut before its latest commits, and send them again.
-        let kept = committed.epoch < epoch ? cutAfter ?? end : end
-        return kept < committed && !Mutant.commitsCutSilently.isOn
+        return losesCommits(under: epoch) || end < committed && !Mutant.commitsCutSilently.isOn
+    }
+}
+
+/// The data of SNAP: why the learner's history cannot go on.
+///
+/// Apache ZooKeeper and earlier releases send none, and ignore it.
+enum SnapshotMark: Equatable {
+    /// An administrator has restored a snapshot since.
+    case restored
+    /// The leader has none of the learner's transactions after this one.
+    case shared(Zxid)
+
+    /// Returns the mark for a learner whose history ends with `last`; nil if it may only be behind.
+    init?(for last: Zxid, _ context: PeerContext) {
+        if let restoredAt = context.restoredAt, last < restoredAt {
+            self = .restored
+        } else if let zxid = context.history.lastShared(with: last) {
+            self = .shared(zxid)
+        } else {
+            return nil
+        }
+    }
+
+    init?(_ data: [UInt8]) {
+        var reader = JuteReader(data.rawSpan)
+        switch (try? reader.readInt32(), try? reader.readInt64()) {
+        case (1, .some): self = .restored
+        case (2, let number?): self = .shared(Zxid(number))
+        default: return nil
+        }
+    }
+
+    var data: [UInt8] {
+        let (kind, zxid): (Int32, Zxid) =
+            if case .shared(let zxid) = self { (2, zxid) } else { (1, .zero) }
+        var writer = JuteWriter(capacity: 12)
+        writer.writeInt32(kind)
+        writer.writeInt64(zxid.rawValue)
+        return writer.copyBytes()
     }
 }
 
 extension Learner {
+    /// Whether the histories say anything about each other.
+    ///
+    /// An observer master can be behind its observers. A backup keeps all histories anyway.
+    private func compares(_ context: PeerContext) -> Bool {
+        keepsLog && master == leader && !context.isBackup(context.settings.myID)
+    }
+
+    /// Looks at the leader's first order; returns false if the synchronization must begin again.
+    mutating func compareHistories(
+        before order: QuorumPacket, _ epoch: Epoch, _ context: inout PeerContext
+    ) -> Bool {
+        let own = OwnHistory(context.history, order: order)
+        ownHistory = own
+        guard own.isCut, compares(context), own.losesCommits(under: epoch) else { return true }
+        // After a cut and a crash, nothing would show that these were commits.
+        context.effects.add(.keepDivergedHistory(last: own.last, isCut: false))
+        return askForWholeDatabase(epoch, &context)
+    }
+
     /// Compares the histories at NEWLEADER; returns false if the synchronization must begin again.
     mutating func compareHistories(_ epoch: Epoch, _ context: inout PeerContext) -> Bool {
         let end = pending.last?.zxid ?? context.history.lastLogged
-        // An observer master can be behind its observers. A backup keeps all histories anyway.
-        guard let own = ownHistory.take(), keepsLog, master == leader,
-            !context.isBackup(context.settings.myID),
+        guard let own = ownHistory.take(), compares(context),
             own.diverges(from: end, of: epoch, getsProposals: !isObserver)
         else { return true }
-        context.effects.add(.keepDivergedHistory(last: own.last, isCut: own.cutAfter != nil))
-        guard own.cutAfter != nil else { return true }
+        context.effects.add(.keepDivergedHistory(last: own.last, isCut: own.isCut))
+        guard own.isCut else { return true }
         // The transactions before the cut may differ from the leader's too, under the same zxids.
         context.history.forgetCommits()
+        return askForWholeDatabase(epoch, &context)
+    }
+
+    private mutating func askForWholeDatabase(_ epoch: Epoch, _ context: inout PeerContext) -> Bool
+    {
         wholeDatabaseWanted = epoch
         redial(&context)
         return false
@@ -71,11 +146,4 @@ extension QuorumPeer {
         // A leader proposes only after all of the earlier epochs is committed.
         return max(own.committed, own.last.isEpochStart ? .zero : own.last.epoch.start)
     }
-}
-
-extension QuorumPacket {
-    /// The data of SNAP, for a learner that has the history from before an administrator's restore.
-    ///
-    /// Apache ZooKeeper and earlier releases ignore it.
-    static let restoreMark = Array("RESTORE".utf8)
 }

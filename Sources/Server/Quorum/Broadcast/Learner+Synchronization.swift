@@ -21,7 +21,7 @@ extension Learner {
             wholeDatabaseWanted = epoch
             return redial(&context)
         }
-        ownHistory = OwnHistory(context.history, order: packet)
+        guard compareHistories(before: packet, epoch, &context) else { return }
         switch packet.kind {
         case .diff:
             guard context.history.hasDatabase else {

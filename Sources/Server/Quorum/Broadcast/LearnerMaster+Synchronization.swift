@@ -71,9 +71,8 @@ extension LearnerMaster {
             note("Sending snapshot at \(zxid)", index, &context)
             snapshotReceivers.remove(learners[index].server)
             learners[index].getsSnapshot = true
-            let isFormer = context.restoredAt.map { learners[index].lastLogged < $0 } ?? false
-            let mark = isFormer ? QuorumPacket.restoreMark : nil
-            context.effects.send(link, QuorumPacket(.snapshot, zxid: zxid, data: mark))
+            let mark = SnapshotMark(for: learners[index].lastLogged, context)
+            context.effects.send(link, QuorumPacket(.snapshot, zxid: zxid, data: mark?.data))
             context.effects.add(.sendSnapshot(link, zxid: zxid))
         }
     }

@@ -48,10 +48,15 @@ extension QuorumPeer {
 
     /// Handles the invitation of a server with this history.
     mutating func invited(by server: ServerID, _ epoch: Epoch, _ last: Zxid) {
-        // A server that has lost only some files has more than an empty history could stand for.
         guard activity == .electing, !context.history.hasDatabase,
-            context.history.currentEpoch == .zero, context.committed.isVoter(server), last > .zero
+            context.committed.isVoter(server), last > .zero
         else { return }
+        // With its epoch and an empty history, this server could win an election.
+        guard context.history.currentEpoch == .zero else {
+            return context.warn(
+                "This server cannot vote for server \(server), because it has a part of its former"
+                    + " files. Stop it, move its version-2 folders away, and start it")
+        }
         context.warn(
             "An operator has accepted the data of server \(server), which ends with \(last). This"
                 + " server votes for it, although it has no data itself")

@@ -187,12 +187,11 @@ package final class EnsembleSimulation {
             servers.append(server)
         }
         addClients()
-        if hasLockHolders { holders = LockHolders(self, random: SeededGenerator(seed: ~seed)) }
-        if isSick { sickness = Sickness(self, random: SeededGenerator(seed: ~seed)) }
-        if hasSlips { slips = Slips(self, random: SeededGenerator(seed: ~seed)) }
-        if guestCount > 0 {
-            guests = RecipeGuests(self, count: guestCount, random: SeededGenerator(seed: ~seed))
-        }
+        let own = SeededGenerator(seed: ~seed)
+        if hasLockHolders { holders = LockHolders(self, random: own) }
+        if isSick { sickness = Sickness(self, random: own) }
+        if hasSlips { slips = Slips(self, random: own) }
+        if guestCount > 0 { guests = RecipeGuests(self, count: guestCount, random: own) }
     }
 
     private func addClients() {

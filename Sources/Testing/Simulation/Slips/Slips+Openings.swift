@@ -18,7 +18,7 @@ extension Slips {
         case 2: wipeMajority(writing: true)
         case 3: growStandalone()
         case 4: keepOneServer()
-        default: rollBackTwice()
+        default: if ensemble.seed % 12 == 5 { rollBackTwice() } else { rollBackWithinEpoch() }
         }
         settle(hosts)
     }
@@ -64,7 +64,30 @@ extension Slips {
             stop(majority)
             settle(majority)
         }
-        if writing { write() }
+        if writing {
+            write()
+            // A leader that has restarted may not know how its history began.
+            stop(majority)
+            settle(majority)
+        }
+        requireAlarm()
+    }
+
+    /// The majority goes on in a later epoch, and lacks only znodes far below the root.
+    private func rollBackWithinEpoch() {
+        settle(hosts)
+        depositor.isActive = true
+        for count in [1, 12] {
+            for _ in 0..<200 where depositor.acknowledged.count < count { pass(50_000) }
+            if count == 1 { copy(majority) }
+        }
+        depositor.isActive = false
+        pass(1_500_000)
+        stop(hosts)
+        slip(majority) { $0.last }
+        settle(majority)
+        // The end of the client's session is the first transaction of the new epoch.
+        pass(5_000_000)
         requireAlarm()
     }
 
