@@ -129,8 +129,11 @@ extension Doctor {
                 Finding(
                     "data-foreign", .error, server: server.id,
                     "server \(server.id) has data of epoch \(own), but the ensemble is in epoch "
-                        + "\(highest): the data belongs to another ensemble",
-                    remedy: command(.replace, [server.id])))
+                        + "\(highest): the data belongs to another ensemble. Or the others have gone "
+                        + "back to older disks, and this is the only copy of later writes",
+                    remedy: command(.replace, [server.id])
+                        ++ "   # sets its files aside. First see \"Two histories\" in Guides/EMERGENCY.md"
+                ))
         } else if let epoch = epochBeforePromise(of: server), let accepted = server.acceptedEpoch {
             findings.append(
                 Finding(

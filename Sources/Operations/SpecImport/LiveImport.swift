@@ -6,6 +6,7 @@ internal import AviaryJute
 internal import AviaryRecords
 import Configuration
 import EnsemblePlan
+import Formats
 import Messages
 internal import ServerProbes
 internal import Specs
@@ -154,11 +155,17 @@ extension EnsembleImport {
                 "\(place.text) cannot be asked: \(failure.description). \(failure.advice)")
         }
         let causes = zip(places, ProbeAddress.diagnoses(places)).flatMap { place, warnings in
-            (warnings ?? []).map { "\n  \(place.text): \($0.text)" }
+            (warnings ?? []).map { warning -> Message in
+                let line: Message = "\n  \(place.text): \(warning.text)"
+                guard warning.kind == .health, let folder = warning.folder else { return line }
+                return line ++ ". To continue with this data, type on its machine: "
+                    ++ "\(Remedy(.recover, ["--accept-empty", "--data", ShellWord.quoted(folder)]))"
+            }
         }
         guard causes.isEmpty else {
             throw LauncherError(
-                .unreachable, "no server answers clients. Those that run say:" + causes.joined())
+                .unreachable,
+                "no server answers clients. Those that run say:" ++ causes.joined(separator: ""))
         }
         let text = addresses.servers.map(\.description).joined(separator: ",")
         throw LauncherError(

@@ -76,6 +76,13 @@ package struct DataPlace {
         if logs.isEmpty || snapshots.isEmpty,
             let other = try FormerHistory.otherFolder(of: path, in: fileSystem)
         {
+            // Without its logs, the history would be that of a much earlier moment.
+            guard try fileSystem.exists(other) else {
+                throw StorageError(
+                    .notFound,
+                    "is only a half of a history, and the other half is not in \(other). Copy the "
+                        + "files of both halves into one folder, and name that", path: path)
+            }
             if logs.isEmpty { logs = try DataPlace.list(.log, other, fileSystem) }
             if snapshots.isEmpty { snapshots = try DataPlace.list(.snapshot, other, fileSystem) }
         }

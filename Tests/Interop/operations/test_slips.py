@@ -62,6 +62,15 @@ def alarms(aviary: Aviary, *target: str) -> list[dict[str, Any]]:
     return [each for each in findings(aviary, *target) if each["code"] == "history-set-aside"]
 
 
+def external_spec(ensemble: Ensemble) -> str:
+    servers = [{"id": each.identity, "host": each.host,
+                "ports": dict(zip(("client", "quorum", "election"), [each.client_port, *map(int, line.split(":")[1:])], strict=True))}
+               for each, line in zip(ensemble, ensemble.members, strict=True)]
+    path = ensemble.folder / "theirs.yaml"
+    path.write_text(json.dumps({"ensemble": "theirs", "runtime": "external", "servers": servers}))
+    return str(path)
+
+
 def wait_for_mark(data: pathlib.Path, zxid: int) -> None:
     """Waits until a server has noted that a transaction is committed."""
     mark = data / "version-2/committedZxid"
@@ -121,7 +130,9 @@ def test_one_advised_command_lets_empty_servers_take_the_data(aviary: Aviary, ma
     eventually(lambda: reason in best.log and "The way out is in the log of server 1" in ensemble[2].log, 30, "the reason in the logs")
     assert ensemble.leader() is None
     code, _, status = aviary("status", ensemble.addresses)
-    [finding] = [each for each in findings(aviary, ensemble.addresses) if each["server"] == 1 and each["code"] == "server-silent"]
+    spec = external_spec(ensemble)
+    [finding] = [each for each in findings(aviary, spec) if each["server"] == 1 and each["code"] == "server-silent"]
+    assert advised(aviary("doctor", ensemble.addresses)[2], "recover") == advised(aviary("status", spec)[2], "recover") == advised(status, "recover")
     for text in (best.log, status, finding["text"]):
         assert reason in text and "empty servers that start alone can begin a new, empty history" in text
     assert code == 69 and advised(best.log, "recover") == advised(status, "recover") == advised(finding["remedy"], "recover")
@@ -159,6 +170,10 @@ def test_the_advice_restores_what_a_majority_from_a_backup_lacks(aviary: Aviary,
     assert len(folders) == 2 and finding["severity"] == "error"
     assert all(str(folder) in text for folder in folders for text in (odd.log, status, finding["text"]))
     assert advised(status, "restore") == advised(finding["remedy"], "restore")
+    # A half of the history would take the tree back to its last snapshot.
+    half = shutil.copytree(next(odd.data.glob("version-2/di*-*")), ensemble.folder / "half")
+    (half / "otherFolder").write_text(f"{ensemble.folder}/gone\n")
+    assert "only a half of a history" in aviary("restore", str(half), "--path", "/", "--server", odd.address)[2]
     type_advice(aviary, status, "restore")
     assert_paid(ensemble, kazoo)
     for folder in folders:

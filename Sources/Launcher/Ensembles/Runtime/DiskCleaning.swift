@@ -31,9 +31,12 @@ package struct DiskCleaning {
     /// Whether the server can run again.
     package var hasRoom: Bool { freeBytes >= DiskCleaning.freeBytesMin }
 
-    /// Cleans the directories of a server; `removed` is a folder with the files of former servers.
+    /// Cleans the directories of a server.
+    ///
+    /// `removed` and `purged` are folders with the files of former servers and of purged ensembles.
     package init(
-        data: String, dataLog: String?, removed: String? = nil, in fileSystem: any FileSystem
+        data: String, dataLog: String?, removed: String? = nil, purged: String? = nil,
+        in fileSystem: any FileSystem
     ) throws(StorageError) {
         let directories = DataDirectories(data: data, dataLog: dataLog)
         let roots = dataLog.flatMap { $0 == data ? nil : [data, $0] } ?? [data]
@@ -56,33 +59,36 @@ package struct DiskCleaning {
         }
         (freeBytes, path) = least
         guard count == 0 || freeBytes < DiskCleaning.suspectBytesMax else { return }
-        kept = DiskCleaning.setAside(in: roots, removed: removed, fileSystem)
+        kept = DiskCleaning.setAside(in: roots, removed: removed, purged: purged, fileSystem)
             .map { ($0, DiskCleaning.size(of: $0, fileSystem)) }.sorted { $0.1 > $1.1 }
     }
 
     /// Cleans the directories of one of the launcher's servers, on its host.
     package init(_ server: ServerFolder) throws(StorageError) {
+        let home = server.ensemblePath.prefix(
+            upTo: server.ensemblePath.lastIndex(of: "/") ?? server.ensemblePath.endIndex)
         try self.init(
             data: server.dataDirectory, dataLog: server.server.dataLogDir,
-            removed: server.ensemblePath + "/removed", in: server.fileSystem)
+            removed: server.ensemblePath + "/removed",
+            purged: "\(home)/\(PurgedEnsemble.folderName)", in: server.fileSystem)
     }
 
     private static func setAside(
-        in roots: [String], removed: String?, _ fileSystem: any FileSystem
+        in roots: [String], removed: String?, purged: String?, _ fileSystem: any FileSystem
     ) -> [String] {
         func paths(in folder: String, _ prefixes: [String]) -> [String] {
             ((try? fileSystem.list(folder)) ?? []).filter { prefixes.contains(where: $0.hasPrefix) }
                 .map { "\(folder)/\($0)" }
         }
         let own = roots.flatMap {
-            paths(in: $0, ["before-"])
+            paths(in: $0, ["before-", "removed-", "aviary-purged-"])
                 + paths(in: $0 + "/version-2", [""]).filter { FormerHistory.Label(path: $0) != nil }
         }
         // Where the launcher keeps its state, that folder also has an empty file for each former id.
         let former = (removed.map { paths(in: $0, [""]) } ?? []).filter {
             (try? fileSystem.list($0)) != nil
         }
-        return own + former
+        return own + former + (purged.map { paths(in: $0, [""]) } ?? [])
     }
 
     private static func size(of path: String, _ fileSystem: any FileSystem, depth: Int = 0) -> Int64
@@ -106,7 +112,7 @@ package struct DiskCleaning {
         let lines = kept.map { "\n  \($0.path)  \(DiskCleaning.text($0.bytes))" }
         let heading =
             " These folders were set aside, and can have the only copy of their data. Move them to "
-            + "another disk, or delete those that you do not need:"
+            + "another disk, or delete those that you do not need (purged ensembles by 'aviary purged'):"
         return "\(done). \(DiskCleaning.text(freeBytes)) are free at \(path)."
             + (lines.isEmpty ? "" : heading + lines.joined())
     }

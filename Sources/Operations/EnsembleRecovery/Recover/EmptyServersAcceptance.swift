@@ -45,7 +45,8 @@ package struct EmptyServersAcceptance {
             throw LauncherError(
                 .unreachable,
                 "the server has asked the empty servers for their votes, but no leader is elected "
-                    + "yet. They need this release of Aviary. Their logs say more")
+                    + "yet. If their version-2 folders have files left, stop them, move those folders away, "
+                    + "and try again. Release 0.3 ignores the request")
         }
         return Int(epoch.rawValue)
     }

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Configuration
 import Formats
 import Quorum
 package import Storage
@@ -93,11 +94,8 @@ extension Replica {
     /// Logs where a history is now, and how it comes back.
     func announce(_ history: FormerHistory) {
         let place = history.folders.joined(separator: " and ")
-        let description = settings.description
-        let port =
-            description.clientPort > 0 ? description.clientPort : description.secureClientPort
         let command =
-            "aviary restore \(ShellWord.quoted(history.snapshots)) --path / --server localhost:\(port)"
+            "aviary restore \(ShellWord.quoted(history.snapshots)) --path / \(optionsOfClients)"
         switch history.label.kind {
         case .cut: log(.info, "The former files stay in \(place) until old logs are purged")
         case .replaced:
@@ -114,6 +112,19 @@ extension Replica {
                     + "only shows the changes): \(command). If you do not need it, delete the files"
             )
         }
+    }
+
+    /// The options by which a command on this machine reaches this server.
+    private var optionsOfClients: String {
+        let (keys, ports) = (settings.keys, settings.description)
+        let isPlain = ports.clientPort > 0
+        let bound = isPlain ? keys.clientPortAddress : keys.secureClientPortAddress
+        let host =
+            bound.flatMap { ["0.0.0.0", "::", "[::]"].contains($0) ? nil : $0 } ?? "localhost"
+        let address =
+            "\(HostName.bracketed(host)):\(isPlain ? ports.clientPort : ports.secureClientPort)"
+        return "--server \(ShellWord.quoted(address))"
+            + (isPlain ? "" : " --client-configuration FILE")
     }
 
     /// The former histories that this server warns of.

@@ -66,8 +66,9 @@ def wrong_order(world: World) -> None:
     world.type("start", kept["id"], "--ensemble", name, "--timeout", 3)
     code, out, err = world.type("status", "--ensemble", name)
     assert code == 69, "the empty servers have begun a history"
-    for _ in range(3):
-        _, out, err = world.type(*shlex.split(re.findall(r"aviary (recover[^\n'.#]*)", out + err)[-1]))
-        if "serves again" in out:
-            return world.start_application()
-    raise AssertionError(f"the advice has no end: {out}{err}")
+    for _ in range(2):
+        words = shlex.split(re.findall(r"aviary (recover[^\n'.#]*)", out + err)[-1])
+        _, out, err = world.type(*words)
+    # EMERGENCY.md has the step after the plan.
+    assert "serves again" in world.do(*[word.replace("--plan", "--accept-loss") for word in words])
+    world.start_application()
