@@ -2,6 +2,8 @@
 
 The tests choose the leader by its id: with equal histories, the highest id of the first majority leads.
 """
+import shutil
+
 import pytest
 
 from conformance import zkwire as w
@@ -175,8 +177,7 @@ def test_snapshot_synchronizes_an_empty_server(make_ensemble, under_test, laggin
     write(ensemble[2], "/early", 10)
     ensemble[2].stop()
     write(ensemble[1], "/late", 700, size=100)
-    for path in (ensemble[2].data / "version-2").iterdir():
-        path.unlink()
+    shutil.rmtree(ensemble[2].data / "version-2")
     ensemble[2].start()
     ensemble.wait_ready()
     assert_equal(ensemble)
@@ -200,8 +201,7 @@ def test_a_snapshot_of_many_slices_synchronizes_a_server_while_a_client_writes(m
     write(ensemble[3], "/large", 40, size=300_000)
     # While the leader has its whole history in memory, which ends at 500 transactions, it would send Apache a difference.
     write(ensemble[3], "/small", 500)
-    for path in (ensemble[2].data / "version-2").iterdir():
-        path.unlink()
+    shutil.rmtree(ensemble[2].data / "version-2")
     snapshots = ensemble[3].log.count("Sending snapshot")
     ensemble[2].start()
     session, count = ensemble[3].session(), 0
