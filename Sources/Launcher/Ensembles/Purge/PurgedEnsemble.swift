@@ -207,7 +207,7 @@ extension PurgedEnsemble {
         throw LauncherError(
             .unreachable,
             (["some files of \(id) are left:"] + problems).joined(separator: "\n  ")
-                + "\nAviary tries again after a day. If such a host is gone for good, delete \(path)"
+                + "\nAviary tries again after a day. If such a host is permanently lost, delete \(path)"
         )
     }
 
