@@ -83,6 +83,7 @@ package struct DataPlace {
                     "is only a half of a history, and the other half is not in \(other). Copy the "
                         + "files of both halves into one folder, and name that", path: path)
             }
+            known += try KnownZxids(beside: other, in: fileSystem).read()
             if logs.isEmpty { logs = try DataPlace.list(.log, other, fileSystem) }
             if snapshots.isEmpty { snapshots = try DataPlace.list(.snapshot, other, fileSystem) }
         }

@@ -112,7 +112,7 @@ package struct DiskCleaning {
         let lines = kept.map { "\n  \($0.path)  \(DiskCleaning.text($0.bytes))" }
         let heading =
             " These folders were set aside, and can have the only copy of their data. Move them to "
-            + "another disk, or delete those that you do not need (purged ensembles by 'aviary purged'):"
+            + "another disk, or delete those that you do not need:"
         return "\(done). \(DiskCleaning.text(freeBytes)) are free at \(path)."
             + (lines.isEmpty ? "" : heading + lines.joined())
     }

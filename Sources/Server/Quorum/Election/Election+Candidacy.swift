@@ -37,7 +37,9 @@ extension Election {
             return
         }
         lookers.insert(server)
-        lastOfLookers[server] = vote.zxid
+        // A history can have an epoch, and no transaction yet.
+        lastOfLookers[server] =
+            vote.zxid == .zero ? Epoch(Int32(clamping: max(vote.epoch, 0))).start : vote.zxid
         standIfDue(context)
         guard context.knowsSigns, vote.leader == Vote.none.leader, vote.zxid >= .zero,
             sittingOut.insert(server).inserted

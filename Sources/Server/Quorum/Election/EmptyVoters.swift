@@ -26,7 +26,7 @@ extension QuorumPeer {
         let filled = running.subtracting(empty)
         // In a new ensemble, some servers begin their empty history before the others.
         guard !filled.isEmpty, !context.isQuorum(filled), context.isQuorum(running),
-            context.history.lastLogged > .zero
+            max(context.history.lastLogged, context.history.currentEpoch.start) > .zero
                 || filled.contains(where: { election.lastOfLookers[$0] ?? .zero > .zero })
         else { return nil }
         let best = election.proposal.leader == Vote.none.leader ? me : election.proposal.leader
@@ -49,7 +49,7 @@ extension QuorumPeer {
     /// Handles the invitation of a server with this history.
     mutating func invited(by server: ServerID, _ epoch: Epoch, _ last: Zxid) {
         guard activity == .electing, !context.history.hasDatabase,
-            context.committed.isVoter(server), last > .zero
+            context.committed.isVoter(server), max(last, epoch.start) > .zero
         else { return }
         // With its epoch and an empty history, this server could win an election.
         guard context.history.currentEpoch == .zero else {

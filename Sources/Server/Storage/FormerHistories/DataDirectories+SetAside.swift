@@ -70,6 +70,14 @@ extension DataDirectories {
                 let folder = file.kind == .log ? history.logs : history.snapshots
                 try fileSystem.link(file.path, to: folder + "/" + file.name)
             }
+            // Without this list, a restore takes a digest that differs for a missing log.
+            if let snapshot = files.first(where: { $0.kind == .snapshot }),
+                case let list = KnownZxids(beside: snapshot.directory, in: fileSystem).path,
+                try fileSystem.exists(list)
+            {
+                let kept = KnownZxids(beside: history.snapshots, in: fileSystem).path
+                try fileSystem.link(list, to: kept)
+            }
             for folder in history.folders { try fileSystem.syncDirectory(folder) }
         } catch {
             try? history.remove(in: fileSystem)

@@ -22,7 +22,7 @@ package struct FormerHistory: Equatable, Sendable {
     /// The name of a folder, without the number that makes it unique.
     package struct Label: Equatable, Sendable {
         package let kind: Kind
-        /// For `cut`, the zxid from which the server has continued. Else the last one of the history.
+        /// The last zxid of the history; for `cut`, the one from which the server has continued.
         package let zxid: Zxid
 
         package init(_ kind: Kind, _ zxid: Zxid) { (self.kind, self.zxid) = (kind, zxid) }

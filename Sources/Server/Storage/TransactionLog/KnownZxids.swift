@@ -15,7 +15,7 @@ package struct KnownZxids: Sendable {
     private static let lineSize = 17
 
     private let fileSystem: any FileSystem
-    private let path: String
+    let path: String
 
     /// Makes the list in a directory with snapshots; does not read it yet.
     package init(beside snapshots: String, in fileSystem: any FileSystem) {

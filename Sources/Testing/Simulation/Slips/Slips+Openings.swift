@@ -129,7 +129,7 @@ extension Slips {
         requireServed()
     }
 
-    /// All other servers are emptied. Server 1 starts first, and the operator types its advice.
+    /// Only server 1 keeps its data; it starts first, and the operator types its advice.
     private func keepOneServer() {
         settle(hosts)
         write()
