@@ -159,6 +159,7 @@ def test_on_a_full_disk_a_pause_fails_and_a_purge_works(site):
         assert code == 1 and "disk is full" in err, err
         assert "(stopped)" not in pathlib.Path(f"/proc/{site.servers()[1]['pid']}/status").read_text()
         site.do("down", "--purge")
+        assert list(site.folder.glob("home/.purged/*/*/1/data/version-2/snapshot.*"))
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can write for another user")

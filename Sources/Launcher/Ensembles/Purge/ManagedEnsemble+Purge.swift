@@ -43,6 +43,11 @@ extension ManagedEnsemble {
         kept: PurgedEnsemble, left: [String]
     ) {
         let (outside, left) = try beginPurge()
+        // The purge must write its note, also on a full disk. The servers' messages are no data.
+        for server in servers
+        where (try? server.fileSystem.freeSpace(at: server.path)) ?? .max < 64 << 10 {
+            try FileTree.removeIfThere(server.logPath, of: server.fileSystem)
+        }
         // A data directory inside the ensemble's folder moves with that folder.
         let inside = (servers.first?.ensemblePath ?? folder.path) + "/"
         let moved = outside.filter { !$0.directory.hasPrefix(inside) }
