@@ -252,7 +252,7 @@ def test_results_are_json_with_the_documented_fields(aviary):
     assert json.loads(aviary("wait", "--for", "synced", "--json")[1])["met"] is True
     line = json.loads(aviary("logs", "3", "--json")[1].splitlines()[0])
     assert line["server"] == 3 and line["line"]
-    assert json.loads(aviary("down", "--json")[1]) == {"ensemble": "local", "stopped": [1, 2, 3], "purged": False}
+    assert json.loads(aviary("down", "--json")[1]) == {"ensemble": "local", "stopped": [1, 2, 3], "purged": False, "kept": None}
 
 
 @pytest.mark.parametrize("words", [("status", "--watch"), ("top",), ("logs", "-f")], ids=["status --watch", "top", "logs -f"])

@@ -72,7 +72,10 @@ def test_each_fault_heals_under_each_command(site):
         for words in commands:
             damage(fault)
             code, _, err = site(*words)
-            assert code == 0 and "tls/ca.json was" in err and site.texts() == whole, err
+            assert code == (words == ["doctor"]) and "tls/ca.json was" in err and site.texts() == whole, err
+    # Without a supervisor, the spec's backup does not run. That is the doctor's only error.
+    errors = [each["code"] for each in json.loads(site("doctor", "--json")[1]) if each["severity"] == "error"]
+    assert errors and all(code.startswith("backup") for code in errors), errors
     newer = whole["launcher"].replace("version 1", "version 2")
     (site.home / "launcher").write_text(newer)
     for words in commands:
