@@ -1,8 +1,8 @@
 import Simulation
 import Testing
 
-/// Seeds that have failed: a mixed history that `restore` refused, and a history without transactions.
-private let former: [UInt64] = [801, 802, 1241, 2746]
+/// Seeds that have failed: former histories that `restore` refused, and a history without transactions.
+private let former: [UInt64] = [801, 802, 1241, 2326, 2746]
 
 /// The seed chooses one of seven first slips, and random ones follow.
 @Test(arguments: Part.of(1...600 as ClosedRange<UInt64>, few: 12) + former)

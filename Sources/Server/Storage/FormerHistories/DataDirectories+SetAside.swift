@@ -76,7 +76,8 @@ extension DataDirectories {
                 try fileSystem.exists(list)
             {
                 let kept = KnownZxids(beside: history.snapshots, in: fileSystem).path
-                try fileSystem.link(list, to: kept)
+                // A copy: after a crash, the server can append to its own list.
+                try fileSystem.copy(0..<fileSystem.size(of: list), of: list, to: kept)
             }
             for folder in history.folders { try fileSystem.syncDirectory(folder) }
         } catch {
