@@ -114,18 +114,30 @@ def test_local_and_the_ensemble_of_a_test_are_deleted_at_once(aviary: Launcher) 
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a full disk")
-def test_on_a_full_disk_the_purge_deletes_nothing_and_names_the_command(aviary: Launcher, spec: pathlib.Path) -> None:
+@pytest.mark.parametrize("has_messages", [True, False])
+def test_on_a_full_disk_the_purge_deletes_no_data(aviary: Launcher, spec: pathlib.Path, has_messages: bool) -> None:
     home = aviary.folder / "home"
     home.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "full", home], check=True)
     try:
         aviary.do("up", spec, "--detach")
         aviary.do("cli", "create", "/old")
+        aviary.do("down")
+        (messages,) = home.rglob("server.log")
+        messages.write_text("a message\n" * 10_000 * has_messages)
         subprocess.run(["sh", "-c", f"cat /dev/zero >{home}/filler"], capture_output=True)
-        refusal = said(aviary, "down", "--purge", code=1)
-        assert (aviary.folder / "logs/version-2").exists() and "Nothing was deleted" in refusal
-        aviary.do(*refusal.rpartition("name it: aviary ")[2].split())
-        assert not logs(aviary.folder)
+        if has_messages:
+            undo = advice(said(aviary, "down", "--purge"), "bring everything back")
+            (home / "filler").unlink()
+            aviary.do(*undo)
+            aviary.do("up", "--detach")
+            aviary.do("cli", "get", "/old")
+            aviary.do("down")
+        else:
+            refusal = said(aviary, "down", "--purge", code=1)
+            assert (aviary.folder / "logs/version-2").exists() and "Nothing was deleted" in refusal
+            aviary.do(*refusal.rpartition("name it: aviary ")[2].split())
+            assert not logs(aviary.folder)
     finally:
         subprocess.run(["umount", "-l", home])
 

@@ -44,7 +44,8 @@ extension PurgedEnsemble {
         try requireRoom(for: reached, after: newer)
         // From here on, files that expire could be a part of an ensemble that exists.
         note.terms.expiresMs = nil
-        try? save()
+        // An interrupted purge never expires, and its files must also come back on a full disk.
+        if hasFolder { try save() }
         if let newer { try makeRoom(newer) }
         try putBack(reached)
         if hasFolder { try Self.move(folder.name, from: path, to: home, in: POSIXFileSystem()) }
