@@ -221,6 +221,8 @@ struct Learner {
 
     private mutating func handle(_ packet: QuorumPacket, _ context: inout PeerContext) {
         switch phase {
+        case .introduced where packet.kind == .idInUse:
+            refusedAsTwin(packet, &context)
         case .introduced:
             receivedEpoch(packet, &context)
         case .promised(let epoch):

@@ -40,6 +40,11 @@ struct LearnerConnection {
     var kind = Kind.follower
     /// Whether the learner is known to read configurations with a port for TLS.
     var readsSecureClients = false
+    /// Whether this link has ended an older one with the same id.
+    var hasReplaced = false
+    /// When a further link with this id was first refused, and whether the log has said so.
+    var contestedSince: Int64?
+    var isTwinReported = false
     /// The end of the learner's log when it promised the epoch.
     var lastLogged = Zxid.none
     /// Whether the learner holds client connections, which a snapshot would close.

@@ -106,10 +106,11 @@ extension LearnerMaster {
         _ info: LearnerInfo, as kind: LearnerConnection.Kind, _ link: LinkID,
         _ context: inout PeerContext
     ) {
-        for older in learners where older.server == info.server && older.phase > .connected {
-            drop(older.link, &context)
-        }
+        if refusesTwin(info.server, on: link, &context) { return }
+        let older = learners.filter { $0.server == info.server && $0.phase > .connected }
+        for each in older { drop(each.link, &context) }
         guard let index = learners.firstIndex(where: { $0.link == link }) else { return }
+        learners[index].hasReplaced = !older.isEmpty
         learners[index].server = info.server
         learners[index].kind = kind
         learners[index].readsSecureClients =
