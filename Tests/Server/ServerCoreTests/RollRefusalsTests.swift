@@ -18,8 +18,9 @@ import Testing
     #expect(!refuses(3, now: 3500))
     #expect(refuses(4, timeout: 40_000, now: 3500))
     #expect(!refuses(5, timeout: 40_000, now: 6000))
-    #expect(refuses(1, note: 7000, now: 7100))
+    #expect(!refuses(1, note: 7000, now: 7100), "the next restart of the same roll")
     #expect(!refuses(6, note: 100_000, now: 7100))
+    #expect(refuses(1, note: 100_000, now: 100_100), "another roll")
 }
 
 @Test func `the note of a roll names whole ids`() {

@@ -5,7 +5,7 @@ import Tree
 // A client that moves to a server which restarts next loses its connection twice. So that server
 // refuses it, and the client tries another one.
 
-/// The sessions that this server has refused since the launcher has last written the `RollNote`.
+/// The sessions that this server has refused in the present roll.
 struct RollRefusals {
     private var writtenAt: Int64 = 0
     private var sessions: Set<SessionID> = []
@@ -13,14 +13,15 @@ struct RollRefusals {
     /// Returns whether to refuse a session; times are milliseconds since 1970.
     ///
     /// A client may know no other server, and sleeps for up to two seconds after a refusal. So it is
-    /// refused only once, only early in its timeout, and never with a short one.
+    /// refused only once in a roll, only early in its timeout, and never with a short one.
     mutating func refuses(_ session: SessionID, timeout: Int32, writtenAt: Int64, now: Int64)
         -> Bool
     {
         guard timeout >= 10_000, (now &- writtenAt).magnitude < min(timeout / 4, 5000) else {
             return false
         }
-        if writtenAt != self.writtenAt { sessions = [] }
+        // A roll writes a note for each restart.
+        if (writtenAt &- self.writtenAt).magnitude > 60_000 { sessions = [] }
         self.writtenAt = writtenAt
         return sessions.insert(session).inserted
     }
