@@ -17,6 +17,18 @@ package enum ChangeMutant: CaseIterable, Sendable {
     /// A new server leaves a vacant place empty.
     case vacantPlaceIgnored
 
+    // MARK: Hosts
+    /// A server keeps its id on another host.
+    case moveKeepsID
+    /// A server leaves before its successor votes.
+    case leaveBeforeJoin
+    /// A host that has had a server is no spare again.
+    case formerHostUnused
+    /// A host is a spare while its former server may still run.
+    case leftoverIgnored
+    /// A change ends when a host dies.
+    case lostHostEndsChange
+
     // MARK: Checks
     /// A change does not try new hosts, ports and folders.
     case addressUnproved
@@ -26,6 +38,12 @@ package enum ChangeMutant: CaseIterable, Sendable {
     case refusalKept
     /// Each turn of two waits begins the timeout anew.
     case waitsTakeTurns
+    /// A change does not try a new client after a step.
+    case clientsUntried
+    /// A change fails for clients that did not work before either.
+    case oldFaultBlamed
+    /// A roll restarts a server while the clients of the last one look for another.
+    case rollOutrunsClients
 
     // MARK: Dead servers
     /// A change fails with a server that was dead before.

@@ -45,8 +45,7 @@ package struct ChangePlanner: Sendable {
             return .step(sleeping.map { .start($0.id) } ?? .awaitQuorum)
         }
         let reachable = goal.usingInterimPorts(in: committed).adoptingClientHosts(of: committed)
-        let planner = ChangePlanner(view: view, goal: reachable, committed: committed)
-        return planner.beforeMoves().decide()
+        return ChangePlanner(view: view, goal: reachable, committed: committed).decide()
     }
 
     private func decide() -> ChangeDecision {
@@ -110,7 +109,6 @@ package struct ChangePlanner: Sendable {
         let former = view.servers.filter {
             committed.member($0.id) == nil && goal.members.member($0.id) == nil
         }
-        if let id = former.first(where: isLostOnItsWay)?.id { return loss(of: id) }
         if let running = former.first(where: { $0.isRunning }) {
             // A committed configuration is not active yet. Only a write that commits afterwards
             // proves that no server counts on the leaving one. A launcher without a session has the
@@ -136,7 +134,7 @@ package struct ChangePlanner: Sendable {
         // Additions and removals alternate, so that there is never more than one extra participant.
         let isFull = committed.voters.count > goal.members.voters.count
         let canShrink = !leaving.isEmpty || !demoted.isEmpty
-        if isFull, canShrink { return nil }
+        if isFull || ChangeMutant.leaveBeforeJoin.isOn, canShrink { return nil }
         if let next = free.first { return .step(.add(next)) }
         guard let promoted = promoted.first, let next = goal.members.member(promoted) else {
             return nil
@@ -180,7 +178,6 @@ package struct ChangePlanner: Sendable {
     }
 
     private func leave(_ id: ServerID) -> ChangeDecision {
-        if view.server(id).map(isLostOnItsWay) ?? false { return loss(of: id) }
         var next = committed
         next.members.removeAll { $0.id == id }
         guard !next.voters.isEmpty else {

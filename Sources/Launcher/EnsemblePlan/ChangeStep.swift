@@ -114,7 +114,6 @@ extension ChangeStep {
         switch self {
         case .restart(let id): return "restart server \(id)" + ChangeStep.reason(reasons)
         case .change(let member): return "change server \(member.id): \(reasons.text)"
-        case .remove(let id): return "remove server \(id), to join again: \(reasons.text)"
         default: return "\(text): \(reasons.text)"
         }
     }
@@ -136,7 +135,7 @@ extension ChangeStep {
         switch self {
         case .awaitSync(let id): "wait until server \(id) is up to date"
         case .add(let member): "add server \(member.id) as \(member.role)"
-        case .remove(let id) where reasons.isEmpty: "remove server \(id)"
+        case .remove(let id): "remove server \(id)"
         case .confirm: "check the new members with one test write"
         case .stop(let id): "stop server \(id)"
         case .retire(let id): "move the files of server \(id) to removed/"

@@ -31,6 +31,9 @@ package struct DropCount: Sendable {
 }
 
 extension EnsembleView {
+    /// The connections of applications to all servers that count them.
+    package var connectionCount: Int { servers.reduce(0) { $0 &+ ($1.connections ?? 0) } }
+
     /// Returns the servers that restart later, if clients can move to one that does not.
     package func serversToAvoid(whileRestarting id: ServerID) -> [ServerID] {
         let others = servers.filter { $0.id != id && isSynced($0.id) }

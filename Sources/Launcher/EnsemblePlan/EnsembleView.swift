@@ -49,8 +49,6 @@ package struct ObservedServer: Equatable, Sendable {
     /// As soon as such a server may be stopped, the change is done with it.
     package var isElsewhere = false
 
-    /// The desired host, if the server's files and process are still on another one.
-    package var movesTo: String?
     /// Whether the host does not answer, so that nothing can tell if the server runs.
     package var isUnreachable = false
 
@@ -142,14 +140,8 @@ package struct EnsembleView: Equatable, Sendable {
         switch step {
         case .restart(let id), .reload(let id): server(id)?.pending ?? []
         case .change(let member): committed?.member(member.id)?.differences(to: member) ?? []
-        case .remove(let id): move(of: id)
         default: []
         }
-    }
-
-    private func move(of id: ServerID) -> [SettingChange] {
-        guard let host = server(id)?.movesTo else { return [] }
-        return [SettingChange("host", committed?.member(id)?.quorum.host.description, host)]
     }
 
     /// Changes the state of a server, and adds the server if it is not known yet.

@@ -18,6 +18,8 @@ package enum ChangeFailure: Error, Sendable {
         case notUpToDate(Limit)
         case endedAfterStarts(Int)
         case notStarted(LauncherError)
+        /// It is up to date, but a new client cannot work there any more.
+        case shutsOutClients(String)
     }
 
     /// The caller has asked to stop.

@@ -6,6 +6,8 @@ package struct ChangeSettings {
     package var timeout = 60.0
     /// Allows steps that interrupt service for clients while they last.
     package var isOutageAccepted = false
+    /// Whether a step goes back if a new client cannot work after it.
+    package var triesClients = true
     /// Lets the servers refuse plain connections although clients still use them.
     package var dropsPlainClients = false
     /// Unrecorded members that may be removed; nil if a spec lists all members that stay.

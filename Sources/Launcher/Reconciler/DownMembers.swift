@@ -6,6 +6,7 @@ import EnsemblePlan
 ///
 /// The change tries to bring each one back. If that fails and a quorum is left, it goes on without it.
 /// A server that fails after it has been up to date is another matter: the change may be the cause.
+/// It is not the cause if the whole host stops answering.
 struct DownMembers {
     /// Nil before the first observation.
     private var down: Set<ServerID>?
@@ -15,12 +16,16 @@ struct DownMembers {
     var restored: Set<ServerID> = []
     private var members = Membership(version: 0, members: [])
     private var ids: Set<ServerID> = []
+    /// The servers whose hosts did not answer at the last observation.
+    private(set) var unreachable: Set<ServerID> = []
 
     mutating func observe(_ view: EnsembleView) {
         members = view.committed ?? Membership(version: 0, members: [])
         let known = view.servers.filter { $0.files == .member || $0.isUnreachable }.map(\.id)
         ids = Set(view.committed?.members.map(\.id) ?? known)
+        unreachable = Set(view.servers.filter(\.isUnreachable).map(\.id))
         down = (down ?? ids).subtracting(view.synced)
+        if !ChangeMutant.lostHostEndsChange.isOn { down?.formUnion(unreachable) }
         leftBehind = leftBehind.filter { !view.isSynced($0.key) && ids.contains($0.key) }
     }
 

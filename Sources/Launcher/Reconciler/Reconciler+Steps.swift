@@ -11,6 +11,9 @@ extension Reconciler {
     /// The most hand-overs in one change; each needs a successor that keeps up at that moment.
     private static let handOverCountMax = 5
 
+    /// The seconds in which servers refuse moving sessions, and the longest sleep of a Java client.
+    private static let moveTimeout = 7.0
+
     /// Performs a step; returns false if the change must wait for it.
     func perform(_ step: ChangeStep, _ view: EnsembleView) async throws -> Bool {
         switch step {
@@ -41,12 +44,24 @@ extension Reconciler {
     }
 
     private func restart(_ id: ServerID, _ view: EnsembleView) async throws -> Bool {
+        if areClientsMoving(view) { return false }
         let later = view.serversToAvoid(whileRestarting: id)
         if let failure = await session.steerClients(awayFrom: later) {
             let text = "the write to \(RollNote.path) has failed (\(failure))"
             settings.tell(.note("some clients may reconnect once more: \(text)"))
         }
+        let isSteered = view.server(id)?.steersClients == true
+        lastRestart = isSteered ? (clock.now, view.connectionCount) : nil
         return try await ask(about: id) { try await runtime.restart(id, view) }
+    }
+
+    /// Whether clients of the last restart may still look for a server.
+    ///
+    /// With the next restart, servers would refuse them again, until their sessions expire.
+    private func areClientsMoving(_ view: EnsembleView) -> Bool {
+        guard let lastRestart, !ChangeMutant.rollOutrunsClients.isOn else { return false }
+        return view.connectionCount < lastRestart.connections
+            && clock.now - lastRestart.time < min(Reconciler.moveTimeout, settings.timeout / 2)
     }
 
     /// Performs an action whose failure changes nothing.

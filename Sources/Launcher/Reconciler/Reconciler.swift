@@ -36,8 +36,13 @@ package final class Reconciler {
     private(set) var down = DownMembers()
     /// The connections of applications that the change has dropped.
     package private(set) var drops = DropCount()
+    var clients = ClientChecks()
+    /// When the last restart began, and the connections that applications had then.
+    var lastRestart: (time: Double, connections: Int)?
     var handOverCount = 0
     var startCounts: [ServerID: Int] = [:]
+    private var lostHosts: Set<ServerID> = []
+    private var isSaved = false
     private var awaited: (step: ChangeStep, since: Double)?
     /// The steps that have been awaited since the last one was done, and when the latest was first.
     private var waits: (steps: [ChangeStep], since: Double) = ([], 0)
@@ -84,6 +89,9 @@ package final class Reconciler {
         let decision = ChangePlanner.decide(view, adapted)
         let isLastRound = adapted.laterRounds.isEmpty
         if isInterrupted, decision != .done || !isLastRound { throw ChangeFailure.interrupted }
+        if decision.goesOn(from: view), try await !areClientsServed(view, adapted) {
+            return .again(afterMilliseconds: 100)
+        }
         switch decision {
         case .done where !isLastRound:
             guard try await runtime.beginNextRound() else { return .again(afterMilliseconds: 100) }
@@ -98,9 +106,11 @@ package final class Reconciler {
             if view.isChange(step), let obstacle = await obstacle(view, adapted) {
                 throw try await refusal(obstacle)
             }
+            if view.isChange(step) { await noteClients(before: view) }
             do { return try await take(step, view) } catch {
                 guard let id = step.server, isLeftBehind(after: error, step, view) else {
-                    throw error
+                    guard await hasLostHost(in: step, view) else { throw error }
+                    return .again(afterMilliseconds: 0)
                 }
                 await goOn(without: id, after: error)
                 return .again(afterMilliseconds: 0)
@@ -131,6 +141,17 @@ package final class Reconciler {
         case .serverFailed?, .stepFailed?: !view.isChange(step) && step.server.map(mayLeave) == true
         default: false
         }
+    }
+
+    /// Whether the host of a member has died in a step; the next pass then treats it as dead before.
+    private func hasLostHost(in step: ChangeStep, _ view: EnsembleView) async -> Bool {
+        guard let id = step.server, view.server(id)?.files != .joiner, step != .startJoiner(id),
+            runtime.mayLeaveBehind, !down.unreachable.contains(id), lostHosts.insert(id).inserted,
+            await observe().server(id)?.isUnreachable == true
+        else { return false }
+        (awaited, isSaved) = (nil, false)
+        settings.tell(.note("the host of server \(id) has stopped answering"))
+        return true
     }
 
     /// Leaves a member behind, unless its old settings may still bring it back.
@@ -201,7 +222,8 @@ package final class Reconciler {
     private func take(_ step: ChangeStep, _ view: EnsembleView) async throws -> PassResult {
         let begun = clock.now
         // A change that is refused at once is not kept.
-        if stepCount == 0 { try await store.saveDesired() }
+        if !isSaved { try await store.saveDesired() }
+        isSaved = true
         if awaited?.step != step {
             if let awaited { settings.tell(.ended(awaited.step, seconds: begun - awaited.since)) }
             let isLed = view.committed != nil && view.leader != nil
@@ -227,6 +249,7 @@ package final class Reconciler {
             startCounts[member.id] = nil
         }
         drops.performed(step, view)
+        clients.performed(step, view)
         session.forgetRefusals()
         settings.tell(.ended(step, seconds: clock.now - begun))
         awaited = nil
@@ -282,5 +305,12 @@ package final class Reconciler {
                     "Server \(server.id) stays stopped, as you stopped it. Start it: "
                         ++ "\(run: .start, server.id)"))
         }
+    }
+}
+
+extension ChangeDecision {
+    /// Whether it ends the change, or touches a further server.
+    fileprivate func goesOn(from view: EnsembleView) -> Bool {
+        if case .step(let step) = self { view.isChange(step) } else { self == .done }
     }
 }

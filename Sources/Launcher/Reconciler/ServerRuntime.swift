@@ -18,6 +18,9 @@ package protocol ServerRuntime: AnyObject {
     /// changes the ensemble.
     func obstacle(_ view: EnsembleView) async -> ChangePlan.Obstacle?
 
+    /// Opens a new session at the client address of each server, and uses it; empty if it cannot.
+    func tryClients(at ids: [ServerID], _ view: EnsembleView) async -> [ServerID: ClientAccess]
+
     /// Whether a change may go on without a member that was down before, and does not come back.
     var mayLeaveBehind: Bool { get }
 
@@ -49,6 +52,10 @@ package protocol ServerRuntime: AnyObject {
 
 extension ServerRuntime {
     package func obstacle(_ view: EnsembleView) -> ChangePlan.Obstacle? { nil }
+
+    package func tryClients(at ids: [ServerID], _ view: EnsembleView) -> [ServerID: ClientAccess] {
+        [:]
+    }
 
     package var mayLeaveBehind: Bool { false }
 

@@ -86,6 +86,7 @@ extension ChangeAdvice {
             what = "is not up to date \(limit.text)"
         case .endedAfterStarts(let count): what = "exited after each of \(count) starts"
         case .notStarted(let error): what = "does not start (\(error))"
+        case .shutsOutClients(let reason): what = "serves no new client: \(reason)"
         }
         let usual: Message =
             "Type: \(run: .logs, id); then \(run: .apply) to continue, "
@@ -103,6 +104,11 @@ extension ChangeAdvice {
                     ++ "is fixed, type: \(run: .apply, "--abandon"), then \(run: .restart, id). "
                     ++ "\(usual)"
             }
+        if case .shutsOutClients = cause {
+            return LauncherError(
+                "server \(id) \(what). Nothing more is changed. " ++ next
+                    ++ ChangeFailure.overrideAdvice)
+        }
         let account: Message = rollBack.map { ": \($0.account)" } ?? ""
         return LauncherError("server \(id) \(what)\(account). Nothing more is changed. " ++ next)
     }
@@ -118,9 +124,18 @@ extension ChangeFailure.Limit {
 }
 
 extension ChangeFailure {
+    static let overrideAdvice: Message =
+        ". If only this machine is shut out, and that is meant: the same with --no-client-check"
+
+    /// The server that is up to date, but serves no new clients.
+    var shutOut: ServerID? {
+        if case .serverFailed(let id, .shutsOutClients, _) = self { id } else { nil }
+    }
+
     /// What has gone wrong with a server, for the end of a sentence; empty if that is unknown.
     var cause: Message {
         switch self {
+        case .serverFailed(_, .shutsOutClients(let reason), _): ": \(reason)"
         case .serverFailed(_, _, let rollBack?): ": \(rollBack.account)"
         case .stepFailed(let error): ": \(error.message)"
         default: ""

@@ -6,6 +6,7 @@ package import Messages
 package import Reconciler
 import ServerHosts
 package import Specs
+import Storage
 
 /// One change of a running ensemble, as `plan`, `apply`, `scale`, `roll` and others make it.
 ///
@@ -120,6 +121,10 @@ package final class ChangeApplier {
                 stepCount: stepCount, seconds: seconds, version: version, probe: felt,
                 failure: stepCount > 0 && felt.isUnanswered ? unproven : nil)
         } catch {
+            // A host can die at any moment, and the user must hear what is left of the change.
+            let error: any Error =
+                error is StorageError && reconciler.stepCount > 0
+                ? ChangeFailure.stepFailed(LauncherError(describing: error)) : error
             let isFailure = error is ChangeFailure && !settings.isInterrupted()
             let view = isFailure ? await reconciler.observe() : nil
             await session.close()
@@ -128,23 +133,28 @@ package final class ChangeApplier {
             settings.tell(.note(Message(felt.summary)))
             guard let failure = error as? ChangeFailure else { throw error }
             let complaint = runtime.error(for: failure, specFile: settings.specFile)
-            guard !isGoingBack, let view, let back = try runtime.wayBack(view) else {
-                throw complaint
-            }
+            guard !isGoingBack, let view,
+                let back = try runtime.wayBack(view, shutOut: failure.shutOut)
+            else { throw complaint }
             throw try await go(back, after: failure)
         }
     }
 
     /// Undoes a move that has failed, and returns the error for the user.
     private func go(_ back: WayBack, after failure: ChangeFailure) async throws -> LauncherError {
-        let what: Message = "server \(back.server) does not work at its new address\(failure.cause)"
+        let place = back.isNew ? "" : " at its new address"
+        let what: Message = "server \(back.server) does not work\(place)\(failure.cause)"
+        var settings = settings
+        settings.triesClients = false
         settings.tell(.note(what ++ ". It goes back"))
         let applier = try ChangeApplier(back.target, to: back.spec, settings)
         applier.isGoingBack = true
         _ = try await applier.apply()
+        let result = back.isNew ? "It is stopped" : "It serves at its old address again"
         return LauncherError(
-            what ++ ". It serves at its old address again, and the rest of the change is given up. "
-                ++ "Correct the cause or the spec, then type the same again")
+            what ++ ". \(result), and the rest of the change is given up. "
+                ++ "Correct the cause or the spec, then type the same again"
+                ++ (failure.shutOut == nil ? "" : ChangeFailure.overrideAdvice))
     }
 
     /// The message for a change whose test client has written nothing.

@@ -20,7 +20,9 @@ protocol ChangeRuntime: ServerRuntime, ChangeAdvice {
     func begin() throws
 
     /// Returns the change that undoes a move which has failed; nil if no server is lost on its way.
-    func wayBack(_ view: EnsembleView) throws -> WayBack?
+    ///
+    /// `shutOut` is a server that is up to date, but serves no new clients.
+    func wayBack(_ view: EnsembleView, shutOut: ServerID?) throws -> WayBack?
 
     /// Ends the change after success or failure.
     func end()
@@ -32,7 +34,7 @@ protocol ChangeRuntime: ServerRuntime, ChangeAdvice {
 extension ChangeRuntime {
     var canHandOver: Bool { true }
 
-    func wayBack(_ view: EnsembleView) throws -> WayBack? { nil }
+    func wayBack(_ view: EnsembleView, shutOut: ServerID?) throws -> WayBack? { nil }
 
     func watchLead(_ note: @escaping @Sendable () -> Void) -> LeadWatch? { nil }
 }
@@ -40,6 +42,8 @@ extension ChangeRuntime {
 /// The change that brings a server back to its old address, and leaves all others where they are.
 struct WayBack {
     let server: ServerID
+    /// Whether the server has no old address, and so leaves again.
+    var isNew = false
     let spec: EnsembleSpec
     let target: ChangeTarget
 }
@@ -59,6 +63,7 @@ package enum ChangeTarget {
             let runtime = try HostedRuntime(store, binary: binary)
             runtime.dropsPlainClients = settings.dropsPlainClients
             runtime.acceptsUnreached = settings.isOutageAccepted
+            runtime.triesClients = settings.triesClients
             return runtime
         case .external(let authentication, let roll):
             roll?.prepare(settings)

@@ -28,16 +28,7 @@ struct EnsembleObserver {
         }
         for server in desired.servers { place(server, desired) }
         let merged = record.adoptingSettings(of: desired)
-        for server in merged.servers {
-            place(server, merged)
-            let there = desired.servers.first { $0.id == server.id }
-            if let there,
-                Hosts.host(of: server, in: merged, folder: folder.path)
-                    !== Hosts.host(of: there, in: desired, folder: folder.path)
-            {
-                places[server.id]?.movesTo = there.host
-            }
-        }
+        for server in merged.servers { place(server, merged) }
         for member in committed?.members ?? [] {
             places[Int(member.id.rawValue), default: Place(member)].adopt(member)
             places[member.id.number]?.place.security = .launcher(of: folder)
@@ -92,6 +83,13 @@ extension EnsembleObserver {
         return QuorumMargin(members, synced: voters).mayFail == nil ? nil : members
     }
 
+    /// Returns the address at which clients reach a server now.
+    static func clientPlace(of files: ServerFolder, _ member: Member?) -> ProbeAddress {
+        var place = Place(files)
+        if let member { place.adopt(member) }
+        return place.place
+    }
+
     /// The files of a server, and its client address.
     private struct Place {
         let id: Int
@@ -99,7 +97,6 @@ extension EnsembleObserver {
         /// Nil for a member that another launcher has started: it is in no record.
         let files: ServerFolder?
         var member: Member?
-        var movesTo: String?
 
         init(_ files: ServerFolder) {
             id = files.server.id
@@ -135,7 +132,6 @@ extension EnsembleObserver {
             }
             server.isRunning = pid != nil
             server.isUnreachable = !server.isRunning && files.host.problem != nil
-            server.movesTo = movesTo
             server.isStoppedOnPurpose = !server.isRunning && files.isStoppedOnPurpose
             server.files = files.state
             // A removed server would refuse to start, whatever its other files say; but it can join

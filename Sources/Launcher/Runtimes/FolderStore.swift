@@ -1,5 +1,6 @@
 // The record and the desired spec of a change, in the folder of the ensemble.
 
+import AviaryJute
 import AviaryRecords
 import EnsemblePlan
 import Ensembles
@@ -185,6 +186,20 @@ final class FolderStore: EnsembleStore {
                 try ServerFolder(server, of: record, in: folder.path).hasJoined()
             }
         }
-        if record.adoptPlaces(of: committed) { try folder.store.update { $0.spec = record } }
+        let before = record
+        record.adoptPlaces(of: committed)
+        adoptNames(of: committed)
+        if record != before { try folder.store.update { $0.spec = record } }
+    }
+
+    /// Takes the new name of a server's machine, as soon as the members have it.
+    private func adoptNames(of committed: Membership) {
+        for (index, server) in record.servers.enumerated() where record.runtime == .ssh {
+            guard let host = desired.servers.first(where: { $0.id == server.id })?.host,
+                host != server.host,
+                committed.member(ServerID(Int64(server.id)))?.quorum.host.description == host
+            else { continue }
+            record.servers[index].host = host
+        }
     }
 }

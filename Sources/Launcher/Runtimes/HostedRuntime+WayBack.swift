@@ -8,30 +8,31 @@ import Reconciler
 import Specs
 
 extension HostedRuntime {
-    func wayBack(_ view: EnsembleView) throws -> WayBack? {
-        guard let committed = view.committed, view.leader != nil else { return nil }
+    func wayBack(_ view: EnsembleView, shutOut: ServerID?) throws -> WayBack? {
+        guard let committed = view.committed else { return nil }
+        let target = ChangeTarget.hosted(folder, binary: binary, lock: store.lock)
+        var spec = store.record
+        spec.servers.removeAll { committed.member(ServerID(Int64($0.id))) == nil }
+        if let shutOut, committed.member(shutOut) == nil {
+            return WayBack(server: shutOut, isNew: true, spec: spec, target: target)
+        }
         func address(_ server: ServerSpec) -> [String] {
             [server.host] + server.ports.ofTheEnsemble.map(String.init)
         }
         let lost = (healthy ?? []).first { old in
             let id = ServerID(Int64(old.id))
-            let present = store.record.servers.first { $0.id == old.id }
-            guard let wanted = store.desired.servers.first(where: { $0.id == old.id }),
-                address(wanted) != address(old)
+            guard let present = spec.servers.first(where: { $0.id == old.id }),
+                address(present) != address(old)
             else { return false }
-            return committed.member(id) == nil
-                || !view.isSynced(id) && present.map(address) != address(old)
+            // If the leader itself is out of reach, no server counts as up to date.
+            return id == shutOut
+                || (view.leader == nil ? view.server(id)?.mode == nil : !view.isSynced(id))
         }
         guard let lost else { return nil }
         let id = ServerID(Int64(lost.id))
-        // At its new address, the server would not hear of another change.
-        if committed.member(id) != nil { _ = try stop(id, view) }
-        var spec = store.record
-        spec.servers.removeAll {
-            $0.id == lost.id || committed.member(ServerID(Int64($0.id))) == nil
-        }
-        spec.servers = (spec.servers + [lost]).sorted { $0.id < $1.id }
-        return WayBack(
-            server: id, spec: spec, target: .hosted(folder, binary: binary, lock: store.lock))
+        // At its new address, the server would not hear of another change, or the launcher not of it.
+        if !view.isSynced(id) { _ = try stop(id, view) }
+        spec.servers = spec.servers.map { $0.id == lost.id ? lost : $0 }
+        return WayBack(server: id, spec: spec, target: target)
     }
 }

@@ -21,7 +21,11 @@ final class HostedRuntime: ChangeRuntime {
     var dropsPlainClients = false
     /// Whether new ports may be out of reach for the other servers.
     var acceptsUnreached = false
+    /// Whether this machine must reach new client ports.
+    var triesClients = true
     private var isProved = false
+    /// The servers that have got their new settings without a restart.
+    private var reloaded: Set<ServerID> = []
     /// The servers that were up to date when the change began, with their addresses of that time.
     private(set) var healthy: [ServerSpec]?
     let mayLeaveBehind = true
@@ -50,6 +54,7 @@ final class HostedRuntime: ChangeRuntime {
     /// Takes the lock, and checks that every binary or image is available before any server stops.
     func begin() throws {
         try store.begin()
+        try stopLeftoversInTheWay()
         for files in ServerFolder.all(of: store.desired, in: folder.path)
         where store.desired.serviceUser == true {
             guard let reason = files.userObstacle else { continue }
@@ -66,7 +71,29 @@ final class HostedRuntime: ChangeRuntime {
         }
     }
 
+    /// Stops the former servers that have come back with their hosts, if a new server needs one.
+    private func stopLeftoversInTheWay() throws {
+        let state = store.state
+        let hosts = Set(store.desired.servers.map(\.host)).subtracting(record.servers.map(\.host))
+        guard !hosts.isDisjoint(with: state.hostsOfLeftovers) else { return }
+        try ManagedEnsemble(folder).removeLeftoversUnderLock(tell: store.tell)
+    }
+
     func end() { store.end() }
+
+    func tryClients(at ids: [ServerID], _ view: EnsembleView) async -> [ServerID: ClientAccess] {
+        let all = ServerFolder.all(of: record, in: folder.path)
+        let chosen = ids.compactMap { id in all.first { $0.server.id == id.number }.map { (id, $0) }
+        }
+        var security = ClientSecurity.client(of: store.state)
+        // The servers may require a login by now.
+        if store.desired.applications != nil { security.password = store.credential.authentication }
+        let places = chosen.map {
+            EnsembleObserver.clientPlace(of: $1, view.committed?.member($0)).with(security)
+        }
+        let found = await ClientAccess.tried(at: places)
+        return Dictionary(zip(chosen.map(\.0), found)) { first, _ in first }
+    }
 
     func observe(committed: Membership?) -> EnsembleView {
         ProcessEnding.reap()
@@ -80,7 +107,7 @@ final class HostedRuntime: ChangeRuntime {
         (isProved, healthy) = (true, record.servers.filter { serving.contains($0.id) })
         var proof = AddressProof(
             store.state, from: record, to: store.desired, serving: serving, tell: store.tell)
-        proof.acceptsUnreached = acceptsUnreached
+        (proof.acceptsUnreached, proof.triesClients) = (acceptsUnreached, triesClients)
         return proof.obstacle
     }
 
@@ -192,6 +219,7 @@ final class HostedRuntime: ChangeRuntime {
 
     func reload(_ id: ServerID) throws -> StepOutcome {
         try files(of: id)?.reload()
+        reloaded.insert(id)
         return .done
     }
 
@@ -205,6 +233,14 @@ final class HostedRuntime: ChangeRuntime {
             guard let before = old.servers.first(where: { $0.server.id == id.number }),
                 before.stamp != server.stamp
             else { return RollBack(account: account, result: .unchanged) }
+            if reloaded.contains(id), ServerProcess(before).pid != nil,
+                before.reloadable(before.pendingChanges) != nil
+            {
+                try before.reload()
+                if before.pendingChanges.isEmpty {
+                    return RollBack(account: account, result: .restored)
+                }
+            }
             try old.stop([id.number], restarting: true)
             _ = try old.start(id.number)
             return RollBack(account: account, result: .restored)
@@ -231,10 +267,6 @@ final class HostedRuntime: ChangeRuntime {
                 try files.markRemoved(version: version, in: files.fileSystem)
                 try files.putAside(version: version)
             } catch {
-                // If the server must move, its id must not exist on two hosts.
-                guard !store.desired.servers.contains(where: { $0.id == id.number }) else {
-                    throw error
-                }
                 // The committed configuration no longer contains the server, so the change need not
                 // wait for its host or its disk.
                 if let problem = files.host.problem {

@@ -38,7 +38,9 @@ extension LauncherError {
         case .permission: return ". To see which user may use it: ls -ld \(place)"
         // The operating system's own words are at the end, in parentheses.
         case .notFound, .inputOutput:
-            return error.message.hasSuffix(")") ? ". To see what is there: ls -ld \(place)" : ""
+            let isOfHost = error.message.hasPrefix("cannot be reached")
+            return error.message.hasSuffix(")") && !isOfHost
+                ? ". To see what is there: ls -ld \(place)" : ""
         default: return ""
         }
     }

@@ -51,14 +51,16 @@ extension EnsembleSpec {
     }
 
     /// Returns the free spares that keep the spread in place of a server; those of its zone come first.
-    package func spares(for id: Int, except usedHosts: [String]) -> [RepairSpec.Spare] {
+    package func spares(
+        for id: Int, besides more: [RepairSpec.Spare] = [], except usedHosts: [String]
+    ) -> [RepairSpec.Spare] {
         guard let place = servers.firstIndex(where: { $0.id == id }) else { return [] }
         let (zone, critical) = (servers[place].zone, Set(criticalZones()))
-        let used = Set((usedHosts + servers.map(\.host)).map { $0.lowercased() })
-        let fitting = (repair?.spares ?? []).filter { spare in
+        var used = Set((usedHosts + servers.map(\.host)).map { $0.lowercased() })
+        let fitting = (more + (repair?.spares ?? [])).filter { spare in
             var after = self
             after.servers[place].zone = spare.zone
-            return !used.contains(spare.host.lowercased())
+            return used.insert(spare.host.lowercased()).inserted
                 && critical.isSuperset(of: after.criticalZones())
         }
         return fitting.filter { $0.zone == zone } + fitting.filter { $0.zone != zone }

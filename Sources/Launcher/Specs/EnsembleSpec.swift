@@ -158,6 +158,8 @@ package struct ServerSpec: Equatable, Sendable {
     /// Whether the spec sets the client, quorum or election port; the launcher then keeps these
     /// ports.
     package var arePortsChosen: Bool
+    /// Whether the client port is only that of another server's zoo.cfg; a spec cannot say so.
+    package var isClientPortGuessed = false
     /// The services whose port the spec leaves open.
     package var openServices = OpenServices()
     /// The directory of the snapshots (`dataDir`); nil if the spec does not set it.

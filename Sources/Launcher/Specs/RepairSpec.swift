@@ -7,6 +7,8 @@ package struct RepairSpec: Equatable, Sendable {
     package struct Spare: Equatable, Sendable {
         package var host: String
         package var zone: String?
+
+        package init(host: String, zone: String? = nil) { (self.host, self.zone) = (host, zone) }
     }
 
     /// The seconds for which a server must be away.

@@ -195,6 +195,9 @@ package struct SpecReader {
             } else if let value = text(entry.value, entry.key) {
                 result.append(ConfigEntry(key: entry.key, value: value))
                 places.append(entry.value)
+                if let doubt = result.last?.doubt {
+                    note(doubt, at: entry.value, severity: .warning)
+                }
             }
         }
         checkValues(result, at: places, common: common)

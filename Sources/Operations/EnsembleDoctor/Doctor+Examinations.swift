@@ -30,6 +30,7 @@ extension Doctor {
         let first = (lost ?? []) + automaticTLS(of: ensemble) + shadowedPorts(of: ensemble)
         return first + peerPorts(of: ensemble, facts) + examine(facts)
             + supervision(of: ensemble) + leftovers(of: ensemble)
+            + ensemble.state.displacements.map(hostDiffers)
             + unsavedRecord(of: ensemble.folder) + access(of: ensemble, facts) + (backup ?? [])
     }
 
@@ -41,6 +42,9 @@ extension Doctor {
     ) async throws -> [Finding] {
         var visit = SpecVisit(spec, file: source, home: home)
         var facts = try await visit.facts()
+        let unknown = facts.atUnknownPorts
+        facts.servers.removeAll { unknown.contains($0.id) }
+        facts.isOfAddress = isAddress && !facts.isInPod
         let serving = facts.servers.filter { ["leader", "follower", "observer"].contains($0.mode) }
         // Inside that network, a name that does not resolve is a container that has stopped.
         if isAddress, !serving.isEmpty, serving.allSatisfy({ $0.addresses == [] }) {
@@ -80,6 +84,7 @@ extension Doctor {
         facts.readCertificates(of: spec)
         return examine(facts) + zones(of: spec) + unknownSpares(of: spec)
             + checkBackup(of: spec, file: file, in: home)
+            + ((try? home.folder(spec.name).state)?.displacements(in: spec) ?? []).map(hostDiffers)
     }
 
     /// Returns the warnings about the certificates of servers on this machine, and whether one between

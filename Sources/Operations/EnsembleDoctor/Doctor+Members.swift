@@ -22,7 +22,7 @@ extension Doctor {
                     drift(
                         "role-differs", member.id,
                         "is \(word(actual.role)), but the spec says \(word(member.role))"))
-            } else if actual.quorum != member.quorum || actual.election != member.election {
+            } else if !actual.isAt(member) {
                 findings.append(
                     drift(
                         "address-differs", member.id,
@@ -72,7 +72,15 @@ extension Doctor {
     private func drift(
         _ code: String, _ id: ServerID, _ text: String, remedy: Message? = nil
     ) -> Finding {
-        Finding(
+        guard !facts.isOfAddress else {
+            let text = text.replacing("the spec", with: "the list of members")
+            return Finding(
+                code, .warning, server: Int(id.rawValue), "server \(id) \(text)",
+                remedy: byHand(
+                    "the servers have different server.N lines. Give all the same, and restart them one by one"
+                ))
+        }
+        return Finding(
             code, .warning, server: Int(id.rawValue), "server \(id) \(text)",
             remedy: remedy ?? "\(command(.apply))   # first, to see what it does: \(command(.plan))"
         )
@@ -84,8 +92,9 @@ extension Doctor {
 
     /// How many servers may still fail.
     var margin: QuorumMargin {
-        let serving = facts.servers.filter { $0.mode != nil }.map { ServerID(Int64($0.id)) }
-        return QuorumMargin(facts.committed ?? facts.wanted, synced: Set(serving))
+        let serving = facts.servers.filter { $0.mode != nil }.map(\.id) + facts.atUnknownPorts
+        return QuorumMargin(
+            facts.committed ?? facts.wanted, synced: Set(serving.map { ServerID(Int64($0)) }))
     }
 
     private func examineQuorum() -> [Finding] {
@@ -101,10 +110,26 @@ extension Doctor {
             ]
         }
         var findings: [Finding] = []
+        if !facts.atUnknownPorts.isEmpty {
+            findings.append(
+                Finding(
+                    "servers-unchecked", .hint,
+                    "the doctor has not checked \(named(facts.atUnknownPorts)): the list of members has no client ports",
+                    remedy:
+                        "\(run: .doctor, "HOST:PORT,HOST:PORT,…")   # with the ports of all servers"
+                ))
+        }
         let members = facts.committed ?? facts.wanted
         let margin = margin
         let isAnySupposedToRun = facts.servers.contains { $0.isRunning }
-        if facts.isQuorumUnknown, !isDataOfMajorityLost {
+        let isLed = facts.servers.contains { ["leader", "follower"].contains($0.mode) }
+        if facts.isQuorumUnknown, isLed, margin.mayFail == nil {
+            findings.append(
+                Finding(
+                    "quorum-unknown", .warning,
+                    "a majority serves, but too few servers can be asked from here to tell how many may fail",
+                    remedy: command(.status) ++ "   # after you have corrected that"))
+        } else if facts.isQuorumUnknown, !isLed, !isDataOfMajorityLost {
             findings.append(
                 Finding(
                     "quorum-unknown", .error,

@@ -36,6 +36,10 @@ package struct DoctorFacts: Equatable, Sendable {
     package var isQuorumUnknown = false
     /// The members that only their own network knows, while another one serves at a published port.
     var outOfSight: [Int] = []
+    /// The members that run, but whose client ports are unknown.
+    var atUnknownPorts: [Int] = []
+    /// Whether the members come from an address or a zoo.cfg, so that there is no spec to apply.
+    var isOfAddress = false
     /// The members in `/zookeeper/config`, as clients read them.
     var advertised: Membership?
     /// Whether no server was started yet.

@@ -188,6 +188,7 @@ package struct SpecVisit {
         let status = EnsembleStatus.external(spec)
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.isQuorumUnknown = status.isQuorumUnknown
+        facts.atUnknownPorts = status.servers.filter(\.isAtUnknownPort).map(\.id)
         facts.treeGroups = status.treeGroups()
         let lags = status.lags { EnsembleStatus.external(spec) }
         let texts = ProbeAddress.ask("conf", folders.map(\.clientPlace))

@@ -58,7 +58,10 @@ struct ConfigurationImport {
         noteUnknown(servers)
         let spec = EnsembleSpec(
             name: name, runtime: .external, config: common, servers: servers)
-        return EnsembleImport(spec: spec, notes: notes)
+        var result = EnsembleImport(spec: spec, notes: notes)
+        let portless = membership.members.filter { $0.client == nil }.map { Int($0.id.rawValue) }
+        result.guessed = Set(portless).subtracting(files.compactMap(\.id))
+        return result
     }
 
     /// Turns a standalone server into an ensemble of one server, which can grow.

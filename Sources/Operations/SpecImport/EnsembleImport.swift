@@ -16,6 +16,8 @@ package struct EnsembleImport: Equatable, Sendable {
     package var notes: [Message]
     /// The address that the user has named for each server, by its id.
     package var named: [Int: ServerAddress] = [:]
+    /// The servers that have got the client port of another server's zoo.cfg.
+    package var guessed: Set<Int> = []
 
     package init(spec: EnsembleSpec, notes: [Message] = []) {
         self.spec = spec

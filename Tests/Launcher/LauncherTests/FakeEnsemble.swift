@@ -1,6 +1,7 @@
 // A runtime, store, session and clock without I/O, for tests of the reconciler.
 
 import AviaryRecords
+import Configuration
 import EnsemblePlan
 import Messages
 import Reconciler
@@ -23,6 +24,21 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     private(set) var startCountAtTakenPorts: [ServerID: Int] = [:]
     /// Whether each server that restarts stays out.
     var areSettingsFatal = false
+    /// Whether each server that restarts drops all new clients.
+    var areSettingsHarmful = false
+    private var harmed: Set<ServerID> = []
+    /// The client ports that a firewall blocks.
+    var blockedPorts: Set<UInt16> = []
+    /// Whether the launcher reaches no client port, whatever clients do.
+    var isLauncherCutOff = false
+    /// The server whose host dies after this many deeds.
+    var dying: (id: ServerID, deedCount: Int)?
+    /// Until when the clients of the last restarted server look for another one.
+    private var movingUntil = 0.0
+    /// Whether a server has restarted in that time.
+    private(set) var hasOutrunClients = false
+    /// The fewest servers that could fail after a change of the members; -1 without a quorum.
+    private(set) var mayFailMin = Int.max
     var interimClientPorts: [ServerID: UInt16] = [:]
     /// What the checks of new addresses find.
     var fault: ChangePlan.Obstacle?
@@ -48,7 +64,36 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     private func perform(_ step: ChangeStep) -> StepOutcome {
         deeds.append("\(step.name) \(step.server?.number ?? 0)")
         view = view.after(step)
+        if step.isReconfiguration { mayFailMin = min(mayFailMin, mayFail) }
         return .done
+    }
+
+    /// How many servers may fail; a server that restarts in its place counts.
+    var mayFail: Int {
+        let running = Set(view.servers.filter(\.isRunning).map(\.id))
+        return view.committed.flatMap { QuorumMargin($0, synced: running).mayFail } ?? -1
+    }
+
+    /// The members at which no new client can work.
+    var shutOut: [ServerID] {
+        (view.committed?.members ?? []).filter {
+            harmed.contains($0.id) || blockedPorts.contains($0.client?.port ?? 0)
+        }.map(\.id)
+    }
+
+    func tryClients(at ids: [ServerID], _ view: EnsembleView) -> [ServerID: ClientAccess] {
+        ids.reduce(into: [:]) {
+            $0[$1] = isLauncherCutOff || shutOut.contains($1) ? .unreached("no answer") : .works
+        }
+    }
+
+    private func letHostDie() {
+        guard let (id, count) = dying, deeds.count >= count else { return }
+        dying = nil
+        dead.insert(id)
+        view.update(id) {
+            ($0.isRunning, $0.isUnreachable, $0.isSynced, $0.mode) = (false, true, false, nil)
+        }
     }
 
     func sleep(milliseconds: Int) {
@@ -56,7 +101,11 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
         for server in view.servers where server.isRunning && server.id != broken {
             view = view.after(.awaitSync(server.id))
         }
+        for server in view.servers where server.connections == 0 && now >= movingUntil {
+            view.update(server.id) { $0.connections = 1 }
+        }
         afterSleep(&view)
+        letHostDie()
     }
 
     func observe(committed: Membership?) -> EnsembleView { view }
@@ -76,8 +125,15 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
         return perform(joining == nil ? .start(id) : .startJoiner(id))
     }
     func stop(_ id: ServerID, _ view: EnsembleView) -> StepOutcome { perform(.stop(id)) }
-    func restart(_ id: ServerID, _ view: EnsembleView) -> StepOutcome {
+    func restart(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
+        letHostDie()
+        if dead.contains(id) { throw LauncherError("the connection is lost") }
         if areSettingsFatal { broken = id }
+        if areSettingsHarmful { harmed.insert(id) }
+        if view.server(id)?.connections != nil {
+            (hasOutrunClients, movingUntil) = (hasOutrunClients || now < movingUntil, now + 0.2)
+            self.view.update(id) { $0.connections = 0 }
+        }
         return perform(.restart(id))
     }
     func retire(_ id: ServerID, _ view: EnsembleView) -> StepOutcome { perform(.retire(id)) }
@@ -86,6 +142,7 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
             return RollBack(account: "it is dead", result: .unchanged)
         }
         deeds.append("roll-back \(id)")
+        harmed.remove(id)
         afterRollBack()
         return RollBack(account: "it ended", result: .restored)
     }

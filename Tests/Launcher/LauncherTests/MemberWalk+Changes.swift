@@ -35,10 +35,11 @@ extension MemberWalk {
             record, replacing: record, formerIDs: former.map(\.id), former: former
         ) { _ in true }
         desired.serving = { [down, record] in Set(record.servers.map(\.id)).subtracting(down) }
+        desired.leftovers = leftovers
         return desired
     }
 
-    private mutating func ensemble() throws -> FakeEnsemble {
+    mutating func ensemble() throws -> FakeEnsemble {
         let leader = Int64(choose(healthy))
         let ensemble = FakeEnsemble(
             running(try record.membership(), leader: leader, dead: down.map(Int64.init)))
@@ -66,6 +67,8 @@ extension MemberWalk {
         ensemble.interimClientPorts =
             InterimPorts(from: record, to: wanted) { _ in true }.clientPorts
         let joiners = members.members.map(\.id).filter { old.member($0) == nil }
+        let mayFail = ensemble.mayFail
+        ensemble.isLauncherCutOff = story.count % 5 == 0
         var turn = 0
         if fault == .address { ensemble.fault = ChangePlan.Obstacle(reason: "a typo", advice: "") }
         ensemble.afterSleep = { view in
@@ -93,6 +96,9 @@ extension MemberWalk {
         }
         try check(fault == nil, "the change has passed over the fault")
         try check(ensemble.view.committed?.members == members.members, "wrong members")
+        try check(
+            ensemble.mayFailMin >= min(mayFail, ensemble.mayFail),
+            "fewer servers could fail than before and after the change")
         former += record.servers.filter { old in !wanted.servers.contains { $0.id == old.id } }
         record = EnsembleRecord.spec(EnsembleRecord.text(of: wanted), name: wanted.name)
         for server in record.servers

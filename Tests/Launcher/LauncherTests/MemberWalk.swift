@@ -11,7 +11,7 @@ import Testing
 /// An operator who keeps one spec file, and edits it while servers are replaced and die.
 ///
 /// Nothing heals between the steps. Even seeds have processes in zones. Odd seeds have hosts, and a
-/// supervisor with spares.
+/// supervisor with spares. Half of those have only one spare, and lost hosts come back.
 struct MemberWalk {
     struct Failure: Error, CustomStringConvertible { let description: String }
 
@@ -31,7 +31,9 @@ struct MemberWalk {
     private var vacated: [Int: ServerSpec] = [:]
     /// The spare host of each repaired entry, until the entry's host is edited.
     private var spares: [Int: String] = [:]
-    private var repaired: Set<Int> = []
+    private let spareCount: Int
+    /// The former servers whose hosts are still away.
+    private(set) var leftovers: Set<Int> = []
     var record = EnsembleSpec(name: "walk", runtime: .process, config: [], servers: [])
     var former: [ServerSpec] = []
     var dead: Set<Int> = []
@@ -44,7 +46,7 @@ struct MemberWalk {
 
     init(seed: Int) throws {
         (state, story) = (UInt64(seed) &* 0x9e37_79b9_7f4a_7c15 | 1, ["seed \(seed)"])
-        hasHosts = seed % 2 == 1
+        (hasHosts, spareCount) = (seed % 2 == 1, seed % 4 == 3 ? 1 : 12)
         for place in 1...5 { (file[place], servers[place]) = (entry(place), place) }
         record = try spec(file)
     }
@@ -59,7 +61,7 @@ struct MemberWalk {
                 + (hasHosts ? "" : "zone: z\((id + 1) / 2), dataDir: /d/\(id), ")
                 + "ports: {client: \(entry.port), quorum: \(2880 + id), election: \(3880 + id)}}"
         }
-        let spares = (1...12).map { "s\($0)" }.joined(separator: ",")
+        let spares = (1...spareCount).map { "s\($0)" }.joined(separator: ",")
         let text =
             (hasHosts ? "runtime: ssh\nrepair: {spares: [\(spares)]}\n" : "")
             + "servers: [\(entries.joined(separator: ", "))]"
@@ -85,6 +87,7 @@ struct MemberWalk {
 
     mutating func step() async throws {
         let (place, filled) = (choose(Array(1...5)), choose(servers.keys.sorted()))
+        if story.count % 3 == 0 { leftovers = [] }
         var (edited, fault) = (file, Fault?.none)
         let edits = ["delete", "port", "role", "host", "earlier", "typo", "twice", "fatal", "cut"]
         switch choose(edits + ["replace", "replace", "repair", "shrink", "grow", "die", "die"]) {
@@ -116,10 +119,9 @@ struct MemberWalk {
         let old = servers.keys.reduce(into: [Int: ServerSpec]()) { $0[$1] = server(at: $1) }
         let name = "apply \(edited.sorted { $0.key < $1.key })"
         guard try await change(name, fault, { try $0.adopt(spec) }) else { return }
-        let added = record.servers.map(\.id).filter { !before.values.contains($0) }
-        let returned = edited.keys.filter { before[$0] == nil }.sorted()
-        servers = before.filter { edited[$0.key] != nil }
-        for (place, id) in zip(returned, added) { servers[place] = id }
+        servers = edited.compactMapValues { entry in
+            record.servers.first { $0.ports.client == entry.port }?.id
+        }
         vacated = vacated.merging(old) { $1 }.filter { servers[$0.key] == nil }
         try check(
             servers.count == edited.count && servers.values.sorted() == record.servers.map(\.id),
@@ -128,12 +130,13 @@ struct MemberWalk {
             guard let server = server(at: place) else { continue }
             let isHostEdited = entry.host != file[place]?.host || before[place] == nil
             if isHostEdited { spares[place] = nil }
-            // An old file cannot tell whether its host is meant, or the spare that has replaced it.
-            let isOldHost = (earlierFiles + [file]).contains { $0[place]?.host == entry.host }
-            let maySpare = repaired.contains(place) && isOldHost && server.host.hasPrefix("s")
+            try check(server.host == spares[place] ?? entry.host, "wrong host")
             try check(
-                server.host == spares[place] ?? entry.host || spares[place] == nil && maySpare,
-                "wrong host")
+                (server.id == before[place]) == (server.host == old[place]?.host),
+                "only another host needs another id, and it always does")
+            let named = desired.displacements.first { $0.server == server.id }?.named
+            try check(
+                (named ?? server.host) == entry.host, "the difference to the file is not told")
             try check(
                 server.ports.client == entry.port && server.isObserver == entry.isObserver,
                 "wrong port or role")
@@ -166,6 +169,7 @@ struct MemberWalk {
     private mutating func replace(_ place: Int, onSpare: Bool) async throws {
         guard let id = servers[place], !onSpare || hasHosts && !healthy.contains(id) else { return }
         let (before, spare) = (record.servers.map(\.id), desired.spares(for: id).first)
+        if onSpare { try checkSpare(spare?.host) }
         let isDone = try await change("\(onSpare ? "repair" : "replace") \(id)") {
             guard onSpare, let spare else { return _ = try $0.replace([id]) }
             try $0.replace(id, on: spare)
@@ -173,9 +177,18 @@ struct MemberWalk {
         guard isDone else { return try check(!onSpare, "a repair is refused") }
         servers[place] = record.servers.map(\.id).first { !before.contains($0) }
         try check(servers.values.sorted() == record.servers.map(\.id), "another server has left")
-        guard onSpare else { return }
-        spares[place] = spare?.host
-        repaired.insert(place)
+        guard onSpare, let spare else { return }
+        spares[place] = spare.host
+        leftovers.insert(id)
+    }
+
+    /// Checks that a repair takes a host that is free and back, if the spec names one.
+    private func checkSpare(_ host: String?) throws {
+        let busy = (record.servers + former.filter { leftovers.contains($0.id) }).map(\.host)
+        let named = (1...spareCount).map { "s\($0)" } + servers.keys.compactMap { file[$0]?.host }
+        let free = named.filter { !busy.contains($0) }
+        try check(
+            host.map(free.contains) ?? free.isEmpty, "the spare is \(host ?? "none"), of \(free)")
     }
 
     private mutating func shrink() async throws {

@@ -169,3 +169,30 @@ func `a plan with a known obstacle takes no step, and is not kept`(isOfAddress: 
     #expect(await failure(ensemble.reconciler(to: members([1, 2, 3]), settings)) != nil)
     #expect(ensemble.deeds == ["start 1", "roll-back 1", "restart 1", "roll-back 1"])
 }
+
+@Test func `a dead observer does not leave on its way to a vote`() {
+    let view = running(members([1, 2, 3], observers: [4]), leader: 3, dead: [1, 4])
+    var wanted = goal(members([1, 2, 3, 4]))
+    wanted.absent = [ServerID(1), ServerID(4)]
+    let plan = ChangePlan.make(view, wanted)
+    #expect(plan?.obstacle != nil && plan?.entries == [])
+}
+
+@Test(arguments: [true, false])
+func `a user can go on although the launcher is shut out`(triesClients: Bool) async {
+    let ensemble = three(outdated: true)
+    ensemble.areSettingsHarmful = true
+    var settings = ChangeSettings()
+    settings.triesClients = triesClients
+    let failure = await failure(ensemble.reconciler(to: members([1, 2, 3]), settings))
+    #expect((failure != nil) == triesClients && ensemble.shutOut.count == (triesClients ? 0 : 3))
+}
+
+@Test func `a roll waits only some seconds for clients that have ended`() async throws {
+    let ensemble = three(outdated: true)
+    for server in ensemble.view.servers {
+        ensemble.view.update(server.id) { ($0.connections, $0.steersClients) = (100, true) }
+    }
+    _ = try await ensemble.reconciler(to: members([1, 2, 3])).run()
+    #expect((14..<15).contains(ensemble.now))
+}

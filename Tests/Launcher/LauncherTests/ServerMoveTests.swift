@@ -1,120 +1,96 @@
-// Servers that move to another host. An id never exists on two hosts, and no server votes without
-// the writes that it has acknowledged.
+// Entries that get another host. An id never exists on two hosts, and no move costs a vote.
 
-import AviaryJute
 import AviaryRecords
 import Configuration
 import Messages
 import Testing
 
 @testable import EnsemblePlan
+@testable import Ensembles
+@testable import Runtimes
+@testable import Specs
 
-/// Returns a member on a host of its own.
-private func member(_ id: Int64, at host: String) -> Member {
-    var member = member(id)
-    member.quorum.host = ByteString(host)
-    member.election.host = ByteString(host)
-    return member
+private func spec(_ hosts: String) throws -> EnsembleSpec {
+    let entries = hosts.enumerated().map { "{id: \($0 + 1), host: \($1)}" }
+    let text = "runtime: ssh\nrepair: {spares: [s]}\nservers: [\(entries.joined(separator: ","))]"
+    return try #require(SpecParser.parse(text, file: "", defaultName: "a").spec)
 }
 
-private func members(_ places: [(Int64, String)]) -> Membership {
-    Membership(version: 0, members: places.map { member($0.0, at: $0.1) })
-}
-
-private let before = members([(1, "a"), (2, "b"), (3, "c")])
-
-/// Returns a state in which all servers run, and these must move.
-private func moving(_ places: [(id: Int64, host: String)], leader: Int64 = 1) -> EnsembleView {
-    var view = running(before, leader: leader)
-    for (id, host) in places { view.update(ServerID(id)) { $0.movesTo = host } }
-    return view
-}
-
-@Test func `a server leaves and stops on one host before it joins on another`() throws {
-    let plan = try #require(
-        ChangePlan.make(moving([(3, "d")]), goal(members([(1, "a"), (2, "b"), (3, "d")]))))
-    #expect(
-        deeds(plan) == ["remove 3", "confirm", "stop 3", "retire 3", "start-joiner 3", "add 3"])
-    #expect(plan.obstacle == nil)
-    #expect(plan.entries.allSatisfy { $0.margin.mayFail != nil })
-    let text = plan.entries.first.map { $0.step.text(because: $0.reasons) }
-    #expect(text == "remove server 3, to join again: host c → d")
-}
-
-@Test func `all servers move one after the other, the leader last`() throws {
-    let wanted = members([(1, "d"), (2, "e"), (3, "f")])
-    let plan = try #require(
-        ChangePlan.make(moving([(1, "d"), (2, "e"), (3, "f")], leader: 2), goal(wanted)))
-    let steps = deeds(plan).filter { !$0.hasPrefix("confirm") && !$0.hasPrefix("hand-over") }
-    let expected = [1, 3, 2].flatMap {
-        ["remove \($0)", "stop \($0)", "retire \($0)", "start-joiner \($0)", "add \($0)"]
+private func desired(_ record: EnsembleSpec, wanted: EnsembleSpec? = nil, former: [ServerSpec] = [])
+    -> DesiredState
+{
+    DesiredState(wanted ?? record, replacing: record, formerIDs: former.map(\.id), former: former) {
+        _ in true
     }
-    #expect(steps == expected)
-    #expect(plan.obstacle == nil)
 }
 
-@Test
-func `an interrupted move continues, and never starts an id on two hosts`()
+@Test(arguments: ["abd", "def", "acd", "acb"], [[], [3]] as [[Int64]])
+func `new servers vote before the old ones leave`(hosts: String, dead: [Int64]) throws {
+    let record = try spec("abc")
+    var moved = desired(record)
+    try moved.adopt(spec(hosts))
+    #expect(moved.spec.servers.sorted { $0.rank < $1.rank }.map(\.host).joined() == hosts)
+    var wanted = goal(try moved.spec.membership())
+    wanted.interimClientPorts = InterimPorts(from: record, to: moved.spec) { _ in true }.clientPorts
+    let view = running(try record.membership(), leader: 1, dead: dead)
+    let plan = try #require(ChangePlan.make(view, wanted))
+    #expect(plan.obstacle == nil && deeds(plan).first == "start-joiner 4")
+    let changes = plan.entries.filter(\.step.isReconfiguration)
+    #expect(changes.allSatisfy { $0.margin.mayFail ?? -1 >= 1 - dead.count })
+    let former = record.servers.filter { !moved.spec.servers.contains($0) }
+    #expect(try !desired(moved.spec, former: former).isStale(spec(hosts)))
+}
+
+@Test func `another name of the same machine keeps the server`() throws {
+    var renamed = desired(try spec("abc"))
+    renamed.isMachine = { $0.host == "c" && $1 == "d" }
+    try renamed.adopt(spec("aed"))
+    #expect(renamed.spec.servers.map { "\($0.id)\($0.host)" } == ["1a", "3d", "4e"])
+}
+
+@Test(arguments: [true, false])
+func `an interrupted move goes on with its file, and back with the former one`(hasBegun: Bool)
     throws
 {
-    var view = moving([(2, "d"), (3, "e")], leader: 3)
-    let wanted = goal(members([(1, "a"), (2, "d"), (3, "e")]))
-    var count = 0
-    while case .step(let step) = ChangePlanner.decide(view, wanted) {
-        // In every plan from here on, no server starts on a new host while the old one has its
-        // files.
-        let plan = try #require(ChangePlan.make(view, wanted))
-        #expect(plan.obstacle == nil)
-        if case .startJoiner(let id) = step {
-            #expect(view.server(id)?.movesTo == nil && !view.isRunning(id))
-            #expect(view.committed?.member(id) == nil)
-        }
-        view = view.after(step)
-        // The next launcher does not know about an earlier confirmation.
-        if count % 2 == 0 { view.confirmedVersion = nil }
-        count += 1
-        guard count < 100 else { break }
+    var record = try spec("abc")
+    var moved = desired(record)
+    try moved.adopt(spec("abd"))
+    if hasBegun { record.servers.append(moved.spec.servers[2]) }
+    for (hosts, ids) in [("abd", [1, 2, 4]), ("abc", [1, 2, 3])] {
+        var again = desired(record, wanted: moved.spec)
+        try again.adopt(spec(hosts))
+        #expect(again.spec.servers.map(\.id) == ids && again.displacements.isEmpty)
+        #expect(again.spec.servers.map(\.host).joined() == hosts)
     }
-    #expect(ChangePlanner.decide(view, wanted) == .done)
-    #expect(view.committed?.members == wanted.members.members)
 }
 
-@Test func `a server whose old host does not answer needs a new id`() throws {
-    let wanted = goal(members([(1, "a"), (2, "b"), (3, "d")]))
-    var view = moving([(3, "d")])
-    view.update(ServerID(3)) { server in
-        server.isRunning = false
-        server.mode = nil
-        server.isSynced = false
-        server.isUnreachable = true
-        server.files = .none
-    }
-    let plan = try #require(ChangePlan.make(view, wanted))
-    #expect(plan.entries.isEmpty)
-    #expect(plan.obstacle?.advice.plainText.contains("a new id") ?? false)
-    // The same is true if the server had left before.
-    view.committed?.members.removeLast()
-    #expect(ChangePlan.make(view, wanted)?.obstacle != nil)
-    // With another id the server is replaced, and the change does not wait for the dead host.
-    view = running(before, leader: 1, dead: [3])
-    view.update(ServerID(3)) { $0.isUnreachable = true }
-    let replaced = goal(members([(1, "a"), (2, "b"), (4, "d")]))
+@Test func `a move that an earlier release has begun gets a new id`() throws {
+    var open = desired(try spec("abc"), wanted: try spec("abd"))
+    try open.replaceMovedServers()
+    #expect(open.spec.servers.map { "\($0.id)\($0.host)" } == ["1a", "2b", "4d"])
+}
+
+@Test(arguments: [true, false])
+func `after a repair, the advised command or an edit makes the file true`(byEdit: Bool) throws {
+    let record = try spec("abc")
+    var repair = desired(record)
+    try repair.replace(2, on: RepairSpec.Spare(host: "s"))
+    var after = desired(repair.spec, former: [record.servers[1]])
+    try after.adopt(record)
     #expect(
-        deeds(ChangePlan.make(view, replaced)).filter { $0 != "confirm" } == [
-            "start-joiner 4", "add 4", "remove 3", "retire 3",
+        after.displacements.map(\.line.plainText) == [
+            "entry 2 names b, but its server 4 runs on s. To move it back: aviary replace 4 --host b"
         ])
+    #expect(after.spares(for: 3).map(\.host) == ["b"])
+    if byEdit { try after.adopt(spec("asc")) } else { try after.replace(4, onHost: "b") }
+    #expect(after.displacements.isEmpty && after.spec.servers.last?.id == (byEdit ? 4 : 5))
+    #expect(after.spares(for: 3).map(\.host) == (byEdit ? [] : ["s"]))
 }
 
-@Test func `two servers that exchange their hosts are never absent together`() throws {
-    let wanted = goal(members([(1, "a"), (2, "c"), (3, "b")]))
-    var view = moving([(2, "c"), (3, "b")])
-    for id in [Int64(2), 3] {
-        let host = wanted.members.member(ServerID(id))?.quorum.host
-        #expect(host == ByteString(id == 2 ? "c" : "b"))
+@Test func `a value in the wrong unit is a warning`() {
+    for (setting, isDoubted) in [("jute.maxbuffer: 4", true), ("jute.maxbuffer: 4194304", false)] {
+        let (spec, problems) = SpecParser.parse(
+            "servers: 3\nconfig: {\(setting)}", file: "", defaultName: "a")
+        #expect(spec != nil && problems.contains { $0.message.contains("bytes") } == isDoubted)
     }
-    while case .step(let step) = ChangePlanner.decide(view, wanted) {
-        view = view.after(step)
-        #expect((view.committed?.voters.count ?? 0) >= 2)
-    }
-    #expect(view.synced.count >= 2)
 }

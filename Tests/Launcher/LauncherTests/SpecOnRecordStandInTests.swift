@@ -214,9 +214,11 @@ func refusesTwoReadings() throws -> Bool {
     try folder.store.update { $0.rememberSpecFile(file) }
     #expect(try folder.state.staleSpecFile == nil)
     #expect(
-        try folder.state.specStanding?.note(ensemble: "made")
+        try folder.state.specStanding?.note(ensemble: "made", newIDs: [5])
             == "In \(file), server 1 is now server 5: an id is never used twice. The file needs no edit."
     )
+    #expect(try folder.state.specStanding?.note(ensemble: "made", newIDs: []) == nil)
+    #expect(try ["1", "5", "2", "9"].map(folder.state.server(named:)) == [5, 5, 2, 9])
 }
 
 @Test func `a server that was only removed gets no stand-in`() throws {

@@ -19,8 +19,8 @@ struct CleanCommand: AsyncParsableCommand {
             nothing. Exit code 1 if a disk is still full.
             """)
 
-    @Argument(help: "The ids of the servers. Default: all.", completion: .serverIDs)
-    var ids: [Int] = []
+    @Argument(help: "The servers, by id or host. Default: all.", completion: .serverIDs)
+    var ids: [String] = []
 
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
@@ -59,7 +59,7 @@ struct CleanCommand: AsyncParsableCommand {
 
     private func cleanEnsemble() async throws {
         let found = try ensemble.find()
-        try found.checkIDs(ids)
+        let ids = try found.ids(of: ids)
         let name = found.folder.name
         var (results, problems) = ([(server: ServerFolder, done: DiskCleaning)](), [Message]())
         for server in found.servers where ids.isEmpty || ids.contains(server.server.id) {

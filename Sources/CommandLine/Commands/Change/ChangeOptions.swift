@@ -25,6 +25,9 @@ struct ChangeOptions: ParsableArguments {
     )
     var acceptOutage = false
 
+    @Flag(name: .long, help: "Go on although this machine cannot open a session after a step.")
+    var noClientCheck = false
+
     @Option(
         name: .long,
         help: """
@@ -46,6 +49,7 @@ struct ChangeOptions: ParsableArguments {
             words += ["--timeout", isWhole ? "\(Int(timeout))" : "\(timeout)"]
         }
         if acceptOutage { words.append("--accept-outage") }
+        if noClientCheck { words.append("--no-client-check") }
         return words
     }
 
@@ -126,6 +130,7 @@ struct ChangeOptions: ParsableArguments {
             },
             done: { report in
                 source.noteSpecFile()
+                if source.isLocal { (try? folder.state)?.noteDisplacements() }
                 if let wayBack = source.wayBack { Program.note(wayBack) }
                 if report.stepCount == 0, access != nil || !source.edits.isEmpty {
                     return "Done: no server was restarted."
@@ -158,7 +163,7 @@ struct ChangeOptions: ParsableArguments {
         let progress = ChangeProgressView()
         var settings = ChangeSettings()
         settings.timeout = timeout
-        settings.isOutageAccepted = acceptOutage
+        (settings.isOutageAccepted, settings.triesClients) = (acceptOutage, !noClientCheck)
         settings.isInterrupted = { interruption.hasCome }
         settings.tell = { progress.show($0) }
         let applier = try make(settings)
@@ -186,7 +191,7 @@ struct ChangeOptions: ParsableArguments {
         _ report: ChangeReport, _ source: DesiredStateSource, clientsBefore: [String]
     ) -> String {
         guard report.stepCount > 0 else {
-            return "\(source.name) already matches: nothing to change"
+            return source.displacedSummary ?? "\(source.name) already matches: nothing to change"
         }
         let clients = source.clients
         let news =
@@ -271,6 +276,11 @@ extension DesiredState {
             "An earlier change of \(folder.name) was interrupted. Its open steps are done now, too: "
                 + carriedAlong.text)
     }
+}
+
+extension EnsembleState {
+    /// Names each server that is not on the host of its entry.
+    func noteDisplacements() { for each in displacements { Program.note(each.line) } }
 }
 
 extension ManagedEnsemble {

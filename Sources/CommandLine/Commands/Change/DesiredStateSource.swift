@@ -38,6 +38,10 @@ struct DesiredStateSource {
     private var recordedSpecFile: String?
     /// The spec file to remember after the change, for an ensemble of this machine.
     private var specFile: String?
+    /// The servers that the spec file leaves on other hosts than it names.
+    private(set) var displacements: [Displacement] = []
+    /// The ids of the servers that the change adds.
+    private var newIDs: [Int] = []
     /// Whether the user has named the ensemble, too.
     private var isNamed = false
     /// Whether this continues an interrupted change, which may have changed the clients' addresses.
@@ -56,8 +60,20 @@ struct DesiredStateSource {
         recordedSpecFile = state.specFile
         if let record = state.spec {
             edits = SpecDifference.between(record, record.supervised(like: wanted))
+            newIDs = wanted.servers.map(\.id).filter { id in
+                !record.servers.contains { $0.id == id }
+            }
         }
         self.isContinued = state.wanted != nil
+    }
+
+    /// Takes the interrupted change, or else the record.
+    private init(continuing folder: EnsembleFolder, holding lock: ChangeLock?) throws {
+        var desired = try DesiredState(folder)
+        // An earlier release has kept the id of a server that moves.
+        try desired.replaceMovedServers()
+        try self.init(desired.spec, in: folder, holding: lock)
+        displacements = try folder.state.displacements
     }
 
     private init(_ ensemble: Ensemble, _ wanted: EnsembleSpec) {
@@ -96,7 +112,7 @@ struct DesiredStateSource {
             let folder = try options.find()
             try options.refuseCredential(for: folder)
             let lock = try lock(folder)
-            try self.init(DesiredState(folder).spec, in: folder, holding: lock)
+            try self.init(continuing: folder, holding: lock)
             return
         }
         let home = options.ensemble.place.home
@@ -149,7 +165,7 @@ struct DesiredStateSource {
             unrecordedLeaving = nil
             specFile = NamedFile.isPassing(path) ? nil : Files.absolute(path)
             isNamed = options.ensemble.name != nil
-            wayBack = desired.cost.wayBack
+            (wayBack, displacements) = (desired.cost.wayBack, desired.displacements)
         }
     }
 
@@ -285,9 +301,18 @@ struct DesiredStateSource {
                     "warning: aviary cannot record that \(specFile) is the spec of \(folder.name): "
                         ++ LauncherError(describing: error).message)
             }
-        } else if let note = try? folder.state.specStanding?.note(ensemble: folder.name) {
+        } else if let note = try? folder.state.specStanding?.note(
+            ensemble: folder.name, newIDs: newIDs)
+        {
             Program.note(note)
         }
+    }
+
+    /// The result if there is nothing to do, although servers are not where the file says.
+    var displacedSummary: String? {
+        guard !displacements.isEmpty else { return nil }
+        return "\(name): no changes, but the spec has the wrong host for "
+            + displacements.count.counted("server")
     }
 
     /// The advice if there is no leader.
@@ -326,7 +351,8 @@ extension DesiredState {
     /// Says what the user must know about the adopted spec.
     fileprivate func noteAdoption(of path: String) {
         for note in notes { Program.note(note) }
-        if let text = SpecStanding.text(standIns, in: path) { Program.note(text) }
+        // Only the steps of a change name servers by ids that the file does not have.
+        if hasEdits, let text = SpecStanding.text(standIns, in: path) { Program.note(text + ".") }
         noteCost()
         if let key = spec.keyThatLocksLauncherOut {
             Program.note(

@@ -3,6 +3,7 @@ import Ensembles
 import Messages
 import Reconciler
 import Runtimes
+import Specs
 
 /// The subcommand `aviary leader [move ID]`.
 struct LeaderCommand: ParsableCommand {
@@ -50,8 +51,8 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             this until the server that you named leads.
             """)
 
-    @Argument(help: "The id of the new leader.", completion: .serverIDs)
-    var id: Int
+    @Argument(help: "The new leader, by id or host.", completion: .serverIDs)
+    var id: String
 
     @Argument(
         help: "The ensemble, as with --ensemble.",
@@ -69,7 +70,7 @@ struct LeaderMoveCommand: AsyncParsableCommand {
             settings.tell = { progress.show($0) }
             let interruption = Interruption()
             settings.isInterrupted = { interruption.hasCome }
-            let (name, move) = try await mover(settings)
+            let (name, id, move) = try await mover(settings)
             let report: LeaderMoveReport
             do { report = try await move.run(to: id) } catch let interrupted as ChangeInterrupted {
                 progress.finish()
@@ -89,18 +90,20 @@ struct LeaderMoveCommand: AsyncParsableCommand {
 
     private func mover(
         _ settings: ChangeSettings
-    ) async throws -> (name: String, move: LeaderMove) {
+    ) async throws -> (name: String, id: Int, move: LeaderMove) {
         let found = try await EnsembleHandle(
             options.ensemble.target(spec), credential: options.credential, forChange: true)
         if let folder = try found.own?.runningFolder() {
             let target = ChangeTarget.hosted(folder, binary: Program.path, lock: nil)
-            return (found.name, try LeaderMove(target, DesiredState(folder).spec, settings))
+            let id = try folder.state.servers(named: [id])[0]
+            return (found.name, id, try LeaderMove(target, DesiredState(folder).spec, settings))
         }
         var settings = settings
         settings.specFile = found.target.word
         let target = ChangeTarget.external(
             authentication: try options.authentication() ?? found.authentication, roll: nil)
-        return (found.name, try LeaderMove(target, found.spec, settings))
+        let id = try Int(id) ?? found.spec.server(on: id)
+        return (found.name, id, try LeaderMove(target, found.spec, settings))
     }
 
     private func show(_ report: LeaderMoveReport, _ name: String) {

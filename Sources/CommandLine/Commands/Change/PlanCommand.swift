@@ -49,6 +49,7 @@ struct PlanCommand: AsyncParsableCommand {
             source.noteLostAddresses()
             var settings = ChangeSettings()
             settings.isOutageAccepted = options.acceptOutage
+            settings.triesClients = !options.noClientCheck
             if !source.isLocal { settings.tell = ChangeProgressView().show }
             let applier = try source.applier(settings)
             let name = source.name
@@ -78,9 +79,12 @@ struct PlanCommand: AsyncParsableCommand {
                 }
                 lines.append(unapplied.text)
             }
-            if lines.isEmpty || !plan.entries.isEmpty || plan.obstacle != nil {
+            if !plan.entries.isEmpty || plan.obstacle != nil {
                 lines.append(plan.text(ensemble: name))
+            } else if lines.isEmpty {
+                lines.append(source.displacedSummary ?? plan.text(ensemble: name))
             }
+            for each in source.displacements { Program.note(each.line) }
             var json = plan.json(ensemble: name).setting("notApplied", unapplied?.json)
             if hasChanges {
                 json = json.setting("changes", .bool(true)).setting("applications", access?.json)

@@ -7,14 +7,15 @@ struct RemoveCommand: AsyncParsableCommand {
         commandName: "remove", abstract: "Remove servers from the running ensemble.",
         discussion: "Their files move to the folder 'removed' of the ensemble.")
 
-    @Argument(help: "The ids of the servers.", completion: .serverIDs)
-    var servers: [ServerArgument]
+    @Argument(help: "The servers, by id or host.", completion: .serverIDs)
+    var servers: [String]
 
     @OptionGroup var options: ChangeOptions
 
     func run() async throws {
         try await Program.run {
-            let ids = try servers.ids(for: "remove")
+            try servers.refuseSpec(for: "remove")
+            let ids = try options.find().state.servers(named: servers)
             try await options.change(unrecordedLeaving: ids) { desired, folder in
                 // Only the committed configuration lists members that aviary did not start.
                 let others =

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Ensembles
 
 /// The subcommand `aviary replace ID…`.
 struct ReplaceCommand: AsyncParsableCommand {
@@ -11,15 +12,28 @@ struct ReplaceCommand: AsyncParsableCommand {
             file with the old id still works, and means the new server.
             """)
 
-    @Argument(help: "The ids of the servers to replace.", completion: .serverIDs)
-    var servers: [ServerArgument]
+    @Argument(help: "The servers to replace, by id or host.", completion: .serverIDs)
+    var servers: [String]
+
+    @Option(name: .long, help: "Start the new server on this host (runtime ssh).")
+    var host: String?
 
     @OptionGroup var options: ChangeOptions
 
+    func validate() throws {
+        guard let host else { return }
+        if servers.count > 1 { throw ValidationError("--host takes one server") }
+        guard !host.isEmpty, !host.hasPrefix("-"), !host.contains(where: \.isWhitespace) else {
+            throw ValidationError("--host is a host name or an address, not '\(host)'")
+        }
+    }
+
     func run() async throws {
         try await Program.run {
-            let ids = try servers.ids(for: "replace")
-            try await options.change { desired, _ in
+            try servers.refuseSpec(for: "replace")
+            try await options.change { desired, folder in
+                let ids = try folder.state.servers(named: servers)
+                if let host { return try desired.replace(ids[0], onHost: host) }
                 for text in try desired.replace(ids) { Program.note(text) }
             }
         }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Configuration
+import Ensembles
 import Formats
 import Messages
 import Runtimes
@@ -22,7 +23,7 @@ struct RollCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: "The ids of the servers (default: all), and the ensemble, as with --ensemble.",
+        help: "The servers by id or host (default: all), and the ensemble, as with --ensemble.",
         completion: .file(extensions: ["yaml", "yml"]))
     var words: [String] = []
 
@@ -42,8 +43,8 @@ struct RollCommand: AsyncParsableCommand {
 
     @OptionGroup var options: ChangeOptions
 
-    private var ids: [Int] { words.compactMap { Int($0) } }
-    private var specs: [String] { words.filter { Int($0) == nil } }
+    private var servers: [String] { words.filter(options.ensemble.place.home.isServer) }
+    private var specs: [String] { words.filter { !options.ensemble.place.home.isServer($0) } }
 
     func validate() throws {
         if image?.hasPrefix("-") ?? false {
@@ -96,6 +97,7 @@ struct RollCommand: AsyncParsableCommand {
                     "\(path) cannot be executed. To see why: ls -l \(path)")
             }
             if let source = path ?? image { try checkRelease(of: source, desired.spec) }
+            let ids = try folder.state.servers(named: servers)
             try desired.roll(ids, binary: path ?? image, mark: RollCommand.mark())
         }
     }
@@ -135,6 +137,7 @@ struct RollCommand: AsyncParsableCommand {
         }
         let restarter: any ServerRestarter =
             if let restart { CommandRestarter(restart) } else { OperatorRestarter() }
+        let ids = try servers.map { try Int($0) ?? spec.server(on: $0) }
         let roll = try ExternalRoll(
             spec, ids, by: restarter, seconds: options.timeout, home: options.ensemble.place.home
         ) { left in

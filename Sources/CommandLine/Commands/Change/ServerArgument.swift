@@ -1,34 +1,37 @@
+// The words by which commands take servers: an id, the id of an entry, or a host.
+
 import ArgumentParser
+import Ensembles
 import Messages
+import Specs
 
-/// A server id, or the spec of servers that aviary does not start.
-///
-/// Other commands take such a spec, so users also type it here.
-enum ServerArgument: ExpressibleByArgument {
-    case id(Int)
-    case spec(String)
-
-    init?(argument: String) {
-        if let id = Int(argument) {
-            self = .id(id)
-        } else if argument.hasSuffix(".yaml") || argument.hasSuffix(".yml") {
-            self = .spec(argument)
-        } else {
-            return nil
+extension EnsembleState {
+    /// Returns the ids of the servers that these words mean, and says so for the id of an entry.
+    func servers(named words: [String]) throws -> [Int] {
+        var ids: [Int] = []
+        for word in words {
+            let id = try server(named: word)
+            if let typed = Int(word), typed != id { Program.note("entry \(typed) is server \(id)") }
+            if !ids.contains(id) { ids.append(id) }
         }
+        return ids
     }
 }
 
-extension [ServerArgument] {
-    /// Returns the ids, if all arguments are ids.
-    ///
-    /// - Throws: a complaint that tells what to do with a spec instead.
-    func ids(for subcommand: String) throws -> [Int] {
-        try map { argument in
-            switch argument {
-            case .id(let id): return id
-            case .spec(let path): throw try SpecFile.refusal(path, for: subcommand)
-            }
+extension EnsembleHome {
+    /// Whether a word names a server, where it could also name an ensemble.
+    func isServer(_ word: String) -> Bool {
+        if Int(word) != nil { return true }
+        guard !names.contains(word), !EnsembleTarget.isSource(word) else { return false }
+        return names.contains { (try? folder($0).state.spec)?.hasHost(word) == true }
+    }
+}
+
+extension [String] {
+    /// Refuses the spec of servers that aviary does not start; other commands take one there.
+    func refuseSpec(for subcommand: String) throws {
+        if let path = first(where: { $0.hasSuffix(".yaml") || $0.hasSuffix(".yml") }) {
+            throw try SpecFile.refusal(path, for: subcommand)
         }
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ContainerImage
 import EnsembleDoctor
 import Kubernetes
 
@@ -28,17 +29,21 @@ struct DoctorCommand: AsyncParsableCommand {
                 // Servers that aviary did not start cannot be repaired from here.
                 var warningCount: Int?
                 if case .spec = handle.target { warningCount = SpecFile.warningCount }
-                let findings =
+                var findings =
                     try await Doctor.examine(
                         external: handle.spec, source: handle.target.word,
                         isAddress: warningCount == nil, in: home)
                     + (handle.placement()?.warnings ?? []).map(Doctor.crowded)
+                if case .server(let own) = handle.target, let list = own.outdatedList {
+                    findings.append(Doctor.outdatedList(list.text, cure: list.cure))
+                }
                 return try FindingText(findings, shownBefore: warningCount ?? 0).show(output)
             }
             var findings = try Doctor.examine(found, in: home)
             if fix, try found.repair(findings, report: { Program.note("fixing: \($0)") }) {
                 findings = try Doctor.examine(found, in: home)
             }
+            findings += await Doctor.clients(of: found)
             // This needs a session, so it waits until the errors are mended.
             if !findings.contains(where: { $0.severity == .error }) {
                 findings += await Doctor.drift(of: found)

@@ -20,12 +20,11 @@ struct LogsCommand: ParsableCommand {
     var count: Int?
 
     @Argument(
-        help: "Ids of servers (default: all), and the ensemble, as with --ensemble.",
+        help: "The servers by id or host (default: all), and the ensemble, as with --ensemble.",
         completion: .serverIDs)
     var words: [String] = []
 
-    private var ids: [Int] { words.compactMap { Int($0) } }
-    private var names: [String] { words.filter { Int($0) == nil } }
+    private var names: [String] { words.filter { !ensemble.place.home.isServer($0) } }
 
     func validate() throws {
         if let count, count < 0 {
@@ -41,7 +40,7 @@ struct LogsCommand: ParsableCommand {
     func run() throws {
         try Program.run {
             let found = try ensemble.find(names.first)
-            try found.checkIDs(ids)
+            let ids = try found.ids(of: words.filter(ensemble.place.home.isServer))
             let chosen = found.servers.filter { ids.isEmpty || ids.contains($0.server.id) }
             var log = MergedLog(chosen, isColoured: Program.isColoured, fromStart: true)
             if let count {

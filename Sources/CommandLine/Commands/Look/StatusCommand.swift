@@ -39,8 +39,9 @@ struct StatusCommand: AsyncParsableCommand {
             for fault in status.portFaults {
                 Program.note("\(fault.text). For the cure: \(run: .doctor)" as Message)
             }
+            found.own?.state.noteDisplacements()
             found.own?.noteUnfinishedChange()
-            if status.quorum.mayFail == nil { throw ExitCode(ExitStatus.unreachable.rawValue) }
+            if !status.hasQuorum { throw ExitCode(ExitStatus.unreachable.rawValue) }
         }
     }
 }

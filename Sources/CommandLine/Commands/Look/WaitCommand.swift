@@ -50,6 +50,9 @@ struct WaitCommand: AsyncParsableCommand {
                     "\(found.name) \(condition == .leader ? "has a leader" : "is \(condition.rawValue)")"
                 )
             }
+            for server in status.servers where isMet && server.isAtUnknownPort {
+                Program.note("server \(server.id) is not checked: its client port is unknown")
+            }
             guard !isMet else { return }
             if interruption.hasCome {
                 throw LauncherError(.interrupted, "interrupted. To keep waiting: '\(run: .wait)'")
@@ -83,12 +86,16 @@ struct WaitCommand: AsyncParsableCommand {
         switch condition {
         case .ready: return status.missing.map { Message($0) }
         case .leader:
-            if status.leader != nil { return nil }
+            if status.leader != nil || status.hasUnseenLeader { return nil }
             return status.whyUnknown ?? "there is no leader: \(status.quorum.text)"
         case .synced:
             if let missing = status.missing { return Message(missing) }
-            guard let leader = status.leader else { return "there is no leader" }
-            let behind = status.servers.filter { ($0.lag(behind: leader) ?? 1) > 0 }
+            guard let leader = status.leader else {
+                return status.hasUnseenLeader ? nil : "there is no leader"
+            }
+            let behind = status.servers.filter {
+                !$0.isAtUnknownPort && ($0.lag(behind: leader) ?? 1) > 0
+            }
             return behind.isEmpty
                 ? status.treeDifference()
                 : behind.map { "server \($0.id) lags behind" as Message }.joined(separator: ", ")

@@ -14,15 +14,16 @@ struct RestartCommand: ParsableCommand {
 
     func run() throws {
         try Program.run {
-            var ensemble = try servers.find()
+            let (found, ids) = try servers.find()
+            var ensemble = found
             let interruption = Interruption()
-            ensemble.announceLoss(servers.ids)
+            ensemble.announceLoss(ids)
             try ensemble.exclusively(for: "restart") { ensemble in
-                try ensemble.checkIDs(servers.ids)
-                for each in ensemble.servers where servers.ids.contains(each.server.id) {
+                try ensemble.checkIDs(ids)
+                for each in ensemble.servers where ids.contains(each.server.id) {
                     try each.requireProgram()
                 }
-                for id in servers.ids {
+                for id in ids {
                     _ = try ensemble.stopShowingProgress([id], interruption)
                     guard try ensemble.start(id) else {
                         throw LauncherError(
@@ -31,8 +32,8 @@ struct RestartCommand: ParsableCommand {
                     }
                 }
             }
-            try servers.checkAlive(ensemble, servers.ids)
-            servers.report(ensemble, servers.ids, "restarted")
+            try servers.checkAlive(ensemble, ids)
+            servers.report(ensemble, ids, "restarted")
         }
     }
 }

@@ -10,14 +10,14 @@ struct ServerOptions: ParsableArguments {
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
 
-    @Argument(help: "The ids of the servers.", completion: .serverIDs)
-    var ids: [Int]
+    @Argument(
+        help: ArgumentHelp("The servers, by id or host.", valueName: "ids"), completion: .serverIDs)
+    var words: [String]
 
-    /// Returns the ensemble; throws if it lacks one of the servers.
-    func find() throws -> ManagedEnsemble {
+    /// Returns the ensemble and the ids; throws if it lacks one of the servers.
+    func find() throws -> (ensemble: ManagedEnsemble, ids: [Int]) {
         let found = try ensemble.find()
-        try found.checkIDs(ids)
-        return found
+        return (found, try found.ids(of: words))
     }
 
     /// Sends a signal to each server, and reports those that do not run.
@@ -25,7 +25,7 @@ struct ServerOptions: ParsableArguments {
     /// `remedy` is the command that brings the servers back; nil if the signal does not interrupt
     /// their service.
     func send(_ signal: Signal, _ done: String, remedy: Remedy.Subcommand? = nil) throws {
-        let found = try find()
+        let (found, ids) = try find()
         let loss = remedy == nil ? nil : found.announceLoss(ids)
         var missed: [Int] = []
         for server in found.servers where ids.contains(server.server.id) {
@@ -87,6 +87,13 @@ struct ServerOptions: ParsableArguments {
 }
 
 extension ManagedEnsemble {
+    /// Returns the ids of the servers that these words mean; throws if one is missing.
+    func ids(of words: [String]) throws -> [Int] {
+        let ids = try state.servers(named: words)
+        try checkIDs(ids)
+        return ids
+    }
+
     /// Throws a complaint about ids that no server has.
     func checkIDs(_ ids: [Int]) throws {
         let known = servers.map(\.server.id)

@@ -15,16 +15,17 @@ struct StartCommand: AsyncParsableCommand {
 
     /// Starts the servers; `isQuiet` leaves standard output to another command.
     func start(isQuiet: Bool = false) async throws {
-        var ensemble = try servers.find()
+        let (found, ids) = try servers.find()
+        var ensemble = found
         var started: [Int] = []
         // The data may have an older policy, as after a restore.
         let hasPolicy =
             ensemble.spec.hasApplications || !ensemble.state.revoked.isEmpty
         let needsPolicy = hasPolicy && ensemble.status().leader == nil
         try ensemble.exclusively(for: "start") { ensemble in
-            try ensemble.checkIDs(servers.ids)
+            try ensemble.checkIDs(ids)
             if let note = ensemble.openRestoreNote { Program.note(note) }
-            for id in servers.ids {
+            for id in ids {
                 if try ensemble.start(id) {
                     started.append(id)
                 } else {

@@ -9,10 +9,10 @@ struct StopCommand: ParsableCommand {
 
     func run() throws {
         try Program.run {
-            let ensemble = try servers.find()
-            let loss = ensemble.announceLoss(servers.ids)
-            let stopped = try ensemble.stopShowingProgress(servers.ids, Interruption())
-            for id in servers.ids where !stopped.contains(id) {
+            let (ensemble, ids) = try servers.find()
+            let loss = ensemble.announceLoss(ids)
+            let stopped = try ensemble.stopShowingProgress(ids, Interruption())
+            for id in ids where !stopped.contains(id) {
                 Program.note("server \(id) was not running")
             }
             servers.report(ensemble, stopped, "stopped")

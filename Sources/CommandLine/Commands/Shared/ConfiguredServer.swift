@@ -17,6 +17,8 @@ struct ConfiguredServer {
     /// Its address for clients; nil unless the command runs in its container.
     let address: String?
     private let access: ContainerAccess
+    /// How the list in the environment of its container differs from the members.
+    private(set) var outdatedList: OutdatedList?
 
     /// Returns the server of this container or package; nil if the launcher has an ensemble here.
     static func own(in home: EnsembleHome) -> ConfiguredServer? {
@@ -30,7 +32,9 @@ struct ConfiguredServer {
             let (plan, path) = Container.running
         else { return nil }
         let address = "\(HostName.bracketed(plan.client.host)):\(plan.client.port)"
-        return ConfiguredServer(configuration: path, address: address, access: plan.access)
+        return ConfiguredServer(
+            configuration: path, address: address, access: plan.access,
+            outdatedList: plan.outdatedList)
     }
 
     /// The service must be enabled, because some install the package only for its commands.
@@ -102,9 +106,12 @@ struct ConfiguredServer {
         if let secure = access.membersAtTLSPorts {
             return EnsembleSpec(name: name, runtime: .external, config: [], servers: secure)
         }
-        var spec = try EnsembleImport.configurations([configuration], name: name, needsIDs: false)
-            .spec
+        let found = try EnsembleImport.configurations([configuration], name: name, needsIDs: false)
+        var spec = found.spec
         spec.runtime = .external
+        for index in spec.servers.indices {
+            spec.servers[index].isClientPortGuessed = found.guessed.contains(spec.servers[index].id)
+        }
         return spec
     }
 }

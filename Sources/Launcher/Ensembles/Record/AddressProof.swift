@@ -22,6 +22,8 @@ package struct AddressProof {
     private let tell: (Message) -> Void
     /// Whether ports that other servers do not reach are no obstacle.
     package var acceptsUnreached = false
+    /// Whether this machine must reach the new client ports, if it reaches the present ones.
+    package var triesClients = true
 
     /// `tell` gets a sentence for each check that cannot be made.
     package init(
@@ -38,7 +40,7 @@ package struct AddressProof {
         let changed = all.filter { isNew($0) || isRenamed($0) || !newPorts(of: $0).isEmpty }
         changed.connect()
         for files in changed {
-            if !isNew(files), let problem = files.host.problem {
+            if !isNew(files), !isRenamed(files), let problem = files.host.problem {
                 tell("the new ports of server \(files.server.id) are not checked: \(problem)")
                 continue
             }
@@ -49,8 +51,9 @@ package struct AddressProof {
         let peers = all.filter {
             (isNew($0) || serving.contains($0.server.id)) && $0.host.problem == nil
         }
-        return changed.lazy.filter { $0.host.problem == nil }.compactMap { ofNetwork($0, peers) }
-            .first
+        return changed.lazy.filter { $0.host.problem == nil }.compactMap {
+            ofNetwork($0, peers) ?? ofName($0, peers) ?? ofClientPort($0)
+        }.first
     }
 
     private func old(_ files: ServerFolder) -> ServerSpec? {
@@ -61,14 +64,14 @@ package struct AddressProof {
         old(files).map { $0.host != files.server.host } ?? false
     }
 
-    /// Whether the server has no files on its desired host yet.
     private func isNew(_ files: ServerFolder) -> Bool {
-        old(files) == nil || desired.runtime == .ssh && isRenamed(files)
+        old(files) == nil
     }
 
     /// Returns the ports that no server of the ensemble has on that machine; the planner knows the others.
     private func newPorts(of files: ServerFolder) -> [Int] {
-        let here = record.servers.filter { desired.runtime != .ssh || $0.host == files.server.host }
+        let host = old(files)?.host ?? files.server.host
+        let here = record.servers.filter { desired.runtime != .ssh || $0.host == host }
         let own = Set(here.flatMap(\.ports.all))
         return files.server.ports.needed.map(\.port).filter { !own.contains($0) }
     }
@@ -83,6 +86,13 @@ package struct AddressProof {
                 reason:
                     "the container of server \(id) cannot get the name \(host) while it is a member",
                 advice: "the same again, after you have given that entry a new id or its old host")
+        }
+        if desired.runtime == .ssh, isRenamed(files), let old = old(files),
+            !ServerFolder(old, of: record, in: folder.path).isOnMachine(named: host)
+        {
+            return Obstacle(
+                reason: "server \(id) cannot keep its id on \(host), which is another machine",
+                advice: "\(run: .apply, "SPEC"), which starts a new server there")
         }
         guard desired.runtime == .process else { return nil }
         let addresses = [host, desired.clientAddress(of: files.server) ?? host]
@@ -100,6 +110,13 @@ package struct AddressProof {
         else { return nil }
         let holder = files.host.isRemote ? nil : EnsembleHome.holder(of: taken.port, beside: folder)
         let place = files.host.isRemote ? " on \(server.host)" : ""
+        if let former = state.former.last(where: {
+            state.leftovers.contains($0.id) && $0.host == server.host
+        }) {
+            return Obstacle(
+                reason: "the former server \(former.id) still runs\(place)",
+                advice: "\(run: .doctor, "--fix"), which stops it; then the same again")
+        }
         return Obstacle(
             reason:
                 "port \(taken.port), the \(taken.name) port of server \(server.id), is taken by "
@@ -155,6 +172,51 @@ package struct AddressProof {
                 && !desired.servers.contains { $0.id == old.id }
         }
         return isLeaving ? nil : "server \(owner.server)"
+    }
+
+    /// Lets the other servers' machines dial a running server by its new name.
+    private func ofName(_ files: ServerFolder, _ peers: [ServerFolder]) -> Obstacle? {
+        guard files.host.isRemote, isRenamed(files), let running = old(files),
+            serving.contains(running.id)
+        else { return nil }
+        let host = files.server.host
+        for (from, results) in peers.dial(host, ports: [running.ports.election]) {
+            // The server may listen only at the address of its old name.
+            guard case .failed(let reason)? = results?.first else { continue }
+            return Obstacle(
+                reason: "server \(from.id) on \(from.host) cannot reach \(host) (\(reason))",
+                advice: Self.again)
+        }
+        return nil
+    }
+
+    /// Listens at a new client port, and dials it from this machine.
+    private func ofClientPort(_ files: ServerFolder) -> Obstacle? {
+        let (server, port) = (files.server, files.server.ports.client)
+        guard triesClients, newPorts(of: files).contains(port), let tester = files.portTester
+        else { return nil }
+        let (address, host) = (desired.clientAddress(of: server), desired.clientHost(of: server))
+        defer { tester.stopListening() }
+        let own = address.flatMap { HostName.isWildcard($0) ? nil : $0 }
+        guard tester.listen(at: own, ports: [port]) == "" else { return nil }
+        let result = DialResult(dialing: host, port: port)
+        guard result != .accepted, isServed(like: files) else { return nil }
+        return Obstacle(
+            reason:
+                "this machine cannot reach \(HostName.bracketed(host)):\(port), the new client port of "
+                + "server \(server.id) (\(result.text)), although it reaches the present ports",
+            advice:
+                "the same again, after you have corrected the firewall or the spec; or, if only "
+                ++ "your clients can reach that port, with --no-client-check")
+    }
+
+    /// Whether this machine reaches the present client port of a server, or for a new one any.
+    private func isServed(like files: ServerFolder) -> Bool {
+        let present = record.servers.filter { serving.contains($0.id) }
+        let own = present.filter { $0.id == files.server.id }
+        return (own.isEmpty ? present : own).contains {
+            DialResult(dialing: record.clientHost(of: $0), port: $0.ports.client) == .accepted
+        }
     }
 
     /// Listens at the new quorum and election ports, and lets the other servers' machines dial them.

@@ -32,13 +32,25 @@ extension DesiredState {
         for (index, entry) in result.servers.enumerated() {
             // An interrupted change can have been about to remove the server.
             if let old = (spec.servers + record.servers).first(where: { $0.id == entry.id }) {
-                result.servers[index] = try edited(old, as: entry)
+                result.servers[index] = try edited(predecessor(of: old, on: entry.host), as: entry)
             } else {
                 result.servers[index] = try newServer(for: entry, places)
             }
         }
         result.servers.sort { $0.id < $1.id }
         spec = result
+        try replaceMovedServers()
+    }
+
+    /// Returns the server that an interrupted move was to take from this host; else `server` itself.
+    private mutating func predecessor(of server: ServerSpec, on host: String) -> ServerSpec {
+        let before = record.servers.first { old in
+            old.rank.place == server.rank.place && old.host == host && server.host != host
+                && !spec.servers.contains { $0.id == old.id }
+        }
+        guard let before else { return server }
+        standIns = standIns.mapValues { $0 == server.id ? before.id : $0 }.filter { $0 != $1 }
+        return before
     }
 
     /// Keeps the servers that an interrupted change was about to remove, if entries with former ids mean them.
@@ -53,11 +65,19 @@ extension DesiredState {
     private mutating func edited(_ old: ServerSpec, as entry: ServerSpec) throws(LauncherError)
         -> ServerSpec
     {
-        if record.servers.contains(where: { $0.id == old.id }) { try checkDirectories(old, entry) }
+        let isMoved = spec.runtime == .ssh && old.host != entry.host
+        if record.servers.contains(where: { $0.id == old.id }), !isMoved {
+            try checkDirectories(old, entry)
+        }
         var server = entry
+        server.id = old.id
         server.config = entry.config.ordered(like: old.config)
         (server.binary, server.rollMark) = (old.binary, old.rollMark)
-        server.succession = entry.succession ?? old.succession
+        server.succession = entry.id == old.id ? entry.succession ?? old.succession : old.succession
+        // An entry with the server's own id names its host itself.
+        if spec.runtime == .ssh, !standIns.values.contains(old.id) {
+            server.succession?.chosen.remove(.host)
+        }
         server.ports = entry.ports(after: old.ports) { service, port in
             // The launcher cannot tell whether a port of another host is free.
             if spec.runtime == .ssh { return port }

@@ -1,7 +1,7 @@
 // The ports that a new server takes over from the server that it replaces.
 
-package import Messages
-package import Specs
+import Messages
+import Specs
 
 extension DesiredState {
     /// Returns the new server with the client ports of the old one, and a warning for each port that
@@ -36,20 +36,6 @@ extension DesiredState {
             )
         }
         return (server, notes)
-    }
-
-    /// Returns the spare hosts for a server; a host that has had a server is none any more.
-    package func spares(for id: Int) -> [RepairSpec.Spare] {
-        spec.spares(for: id, except: former.map(\.host))
-    }
-
-    /// Replaces a server by a new one on a spare host, with the same ports and directories.
-    package mutating func replace(_ id: Int, on spare: RepairSpec.Spare) throws(LauncherError) {
-        guard let old = spec.servers.first(where: { $0.id == id }) else { return }
-        var server = old
-        (server.id, server.host, server.zone) = (try nextID(), spare.host, spare.zone)
-        server.listen = spec.listen
-        insert(server, inPlaceOf: old, places)
     }
 
     private func obstacle(toKeeping port: Int) -> String? {

@@ -37,6 +37,10 @@ package struct DesiredState {
     private var isFolderFree: (String) -> Bool = { _ in true }
     /// Whether a server of the record runs.
     var isRunning: (ServerSpec) -> Bool = { _ in true }
+    /// Whether a host name leads to the machine of a server of the record.
+    var isMachine: (_ of: ServerSpec, _ host: String) -> Bool = { _, _ in false }
+    /// The former servers that may still run.
+    var leftovers: Set<Int> = []
     /// Asks the servers of the record which of them serve clients.
     var serving: () -> Set<Int>
 
@@ -62,6 +66,8 @@ package struct DesiredState {
             let status = ManagedEnsemble(checking: record, in: state).status()
             return Set(status.servers.filter { $0.mode != nil }.map(\.id))
         }
+        isMachine = { ServerFolder($0, of: record, in: folder.path).isOnMachine(named: $1) }
+        leftovers = state.leftovers
         removedFolder = folder.removedPath
     }
 
@@ -96,6 +102,9 @@ package struct DesiredState {
         let now = SpecDifference.between(record, spec)
         return unfinished.filter { now.contains($0) }
     }
+
+    /// Whether the desired spec differs from the record.
+    package var hasEdits: Bool { !SpecDifference.between(record, spec).isEmpty }
 
     /// How the change of members affects the number of servers that may fail.
     package var cost: MemberCost { MemberCost(from: record, to: spec) }
@@ -341,7 +350,7 @@ package struct DesiredState {
         }
     }
 
-    private func check(_ ids: [Int]) throws(LauncherError) {
+    func check(_ ids: [Int]) throws(LauncherError) {
         let known = spec.servers.map(\.id)
         guard let unknown = ids.first(where: { !known.contains($0) }) else { return }
         throw LauncherError(

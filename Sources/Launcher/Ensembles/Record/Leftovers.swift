@@ -7,6 +7,13 @@ package import ServerHosts
 import Specs
 import SystemCalls
 
+extension EnsembleState {
+    /// The hosts on which a former server may still run.
+    package var hostsOfLeftovers: [String] {
+        former.filter { leftovers.contains($0.id) }.map(\.host)
+    }
+}
+
 extension ManagedEnsemble {
     /// Returns the former servers that can still run.
     package func leftovers() -> [ServerFolder] {

@@ -64,6 +64,16 @@ struct Places {
             ?? known.servers.last { place(of: $0.id) == wanted }
     }
 
+    /// Returns the last server in the place of a member that had the host of its entry.
+    ///
+    /// That is the member itself, unless a repair or `replace --host` has chosen its host.
+    func lastOnEntryHost(inPlaceOf member: ServerSpec) -> ServerSpec? {
+        let first = place(of: member.id)
+        return (predecessors(of: member.id) + [member]).last { server in
+            server.succession.map { !$0.chosen.contains(.host) } ?? (server.id == first)
+        }
+    }
+
     /// The last server of each place that has none now, in the order of the places.
     var vacant: [ServerSpec] {
         Set(former.map { place(of: $0.id) }).sorted().filter { member(inPlaceOf: $0) == nil }
@@ -102,7 +112,15 @@ struct Places {
         server.id = member.id
         if ChangeMutant.chosenValueLost.isOn { chosen = [] }
         for value in chosen where !entry.isOpen(value.rawValue) {
-            let isOld = (before + [member]).contains { value.isSame(entry, $0) }
+            var old = before + [member]
+            if value == .host, known.runtime == .ssh,
+                member.succession?.place == place(of: entry.id)
+            {
+                // An entry that names the member's host, or one that it has left itself, means it.
+                let last = lastOnEntryHost(inPlaceOf: member)?.id ?? 0
+                old = before.filter { $0.id >= last && $0.host != member.host }
+            }
+            let isOld = old.contains { value.isSame(entry, $0) }
             if isOld || ChangeMutant.editIgnored.isOn {
                 value.copy(from: member, to: &server)
             } else {

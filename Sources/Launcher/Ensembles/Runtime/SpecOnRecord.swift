@@ -66,14 +66,18 @@ package struct SpecStanding: Equatable, Sendable {
     package var changes: [String]
     /// The ids of former members in the file, with the ids of the servers that have replaced them.
     package var standIns: [Int: Int]
+    /// The servers that the file leaves on other hosts than it names.
+    var displacements: [Displacement] = []
 
     init(_ file: String, _ spec: EnsembleSpec, _ desired: DesiredState) {
         self.file = file
         var other = desired
+        // A look at the file must not wait for a new host.
+        other.isMachine = { _, _ in false }
         do throws(LauncherError) {
             try other.adopt(spec)
             changes = SpecDifference.between(desired.spec, other.spec).map(\.text)
-            standIns = other.standIns
+            (standIns, displacements) = (other.standIns, other.displacements)
         } catch {
             changes = [error.description]
             standIns = [:]
@@ -82,20 +86,26 @@ package struct SpecStanding: Equatable, Sendable {
 
     /// Returns what the user must know about the file after a change that did not come from it; nil
     /// if nothing.
-    package func note(ensemble: String) -> Message? {
+    ///
+    /// `newIDs` are those that the change has given.
+    package func note(ensemble: String, newIDs: [Int]) -> Message? {
         guard changes.isEmpty else {
             return
                 "The file \(file) is out of date: \(run: .apply, file) would undo later "
                 ++ "changes. Edit it, or write it again without its comments: "
                 ++ "\(run: .spec, "--ensemble", ensemble) > \(file)"
         }
-        return SpecStanding.text(standIns, in: file).map { "\($0) The file needs no edit." }
+        let new = standIns.filter { newIDs.contains($0.value) }
+        return SpecStanding.text(new, in: file).map {
+            "\($0): an id is never used twice."
+                ++ (displacements.isEmpty ? " The file needs no edit." : "")
+        }
     }
 
     /// Names the servers that the old ids in a spec file stand for; nil if there are no old ids.
     package static func text(_ standIns: [Int: Int], in file: String) -> String? {
         let pairs = standIns.sorted { $0.key < $1.key }.map { "server \($0) is now server \($1)" }
         guard !pairs.isEmpty else { return nil }
-        return "In \(file), \(pairs.joined(separator: ", ")): an id is never used twice."
+        return "In \(file), \(pairs.joined(separator: ", "))"
     }
 }

@@ -13,11 +13,26 @@ extension EnsembleStatus {
         return quorum { $0.mode != nil || $0.isUnknown }.mayFail != nil
     }
 
+    /// Whether a majority serves; a server that follows or leads proves that for unknown ones.
+    package var hasQuorum: Bool {
+        quorum.mayFail != nil
+            || isQuorumUnknown && servers.contains { ["leader", "follower"].contains($0.mode) }
+    }
+
+    /// Whether a server follows, and the leader must be one whose client port is unknown.
+    package var hasUnseenLeader: Bool {
+        leader == nil && servers.contains(where: \.isAtUnknownPort)
+            && servers.contains { ["follower", "observer"].contains($0.mode) }
+    }
+
     /// The numbers of the quorum as text.
     package var quorumText: String {
+        let (unknown, count) = (servers.count(where: \.isUnknown), servers.count)
         guard isQuorumUnknown else { return quorum.text }
-        return "quorum unknown: \(servers.count(where: \.isUnknown)) of \(servers.count) servers "
-            + "cannot be asked from here"
+        guard !hasQuorum else {
+            return "a majority serves, but \(unknown) of \(count) servers cannot be asked from here"
+        }
+        return "quorum unknown: \(unknown) of \(count) servers cannot be asked from here"
     }
 
     /// Why the quorum is unknown, and what to do; nil if it is known.

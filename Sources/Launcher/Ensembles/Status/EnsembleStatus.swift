@@ -19,7 +19,7 @@ package struct EnsembleStatus: Sendable {
     package var backup: BackupReport?
     /// The ids of servers that have lost their data; only known while there is no leader.
     var withoutData: [Int] = []
-    /// The serving voters that could fail an election; only `provedStatus` looks for them.
+    /// The serving voters that could fail an election or that clients cannot reach; only `provedStatus` looks for them.
     package internal(set) var portFaults: [PortFault] = []
 
     /// Creates the status that these servers have shown.
@@ -47,7 +47,10 @@ package struct EnsembleStatus: Sendable {
     }
 
     /// The reason why the ensemble is not ready; nil if it is ready.
+    ///
+    /// Servers whose client ports are unknown do not count.
     package var missing: String? {
+        let servers = servers.filter { !$0.isAtUnknownPort }
         let silent = servers.filter { $0.mode == nil }
         guard silent.isEmpty else {
             return silent.map { server in
@@ -58,7 +61,7 @@ package struct EnsembleStatus: Sendable {
                     + "\(state == ServerStatus.silence ? "does not answer" : "is \(state)")\(reason)"
             }.joined(separator: ", ")
         }
-        guard servers.count > 1 else { return nil }
+        guard servers.count > 1, leader != nil || !hasUnseenLeader else { return nil }
         let leaders = servers.filter { $0.mode == "leader" }
         guard leaders.count == 1, let leader = leaders.first else {
             return leaders.isEmpty
@@ -118,7 +121,7 @@ package struct EnsembleStatus: Sendable {
     /// answers.
     package var summary: Message {
         let quorum = quorum
-        guard quorum.mayFail == nil else { return Message(quorum.text) }
+        guard !hasQuorum else { return Message(quorumText) }
         if isDataOfMajorityLost {
             let names = withoutData.map(String.init).joined(separator: ", ")
             let subject = withoutData.count == 1 ? "Server \(names) has" : "Servers \(names) have"
@@ -192,7 +195,7 @@ package struct EnsembleStatus: Sendable {
         return .fields([
             "ensemble": .string(name), "ready": .bool(isReady), "missing": JSONValue(missing),
             "quorum": quorum.json.setting("text", .string(quorumText))
-                .setting("known", .bool(!isQuorumUnknown)),
+                .setting("known", .bool(!isQuorumUnknown)).setting("serves", .bool(hasQuorum)),
             "servers": .list(rows),
         ]).setting("backup", backup?.json)
     }

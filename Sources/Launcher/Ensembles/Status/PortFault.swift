@@ -3,6 +3,7 @@
 package import AviaryRecords
 import Configuration
 import ServerHosts
+import ServerProbes
 import Specs
 
 /// A serving voter that the others could not elect or follow.
@@ -20,6 +21,20 @@ extension ManagedEnsemble {
         var status = status()
         let modes = status.servers.reduce(into: [Int: String]()) { $0[$1.id] = $1.mode }
         status.portFaults = status.committed.map { portFaults(of: $0, modes: modes) } ?? []
+        // If no client port answers, the cause can be the place of this machine.
+        guard status.servers.contains(where: { $0.mode != nil && $0.clientPortFailure == nil })
+        else { return status }
+        for server in status.servers where server.mode != nil {
+            guard let failure = server.clientPortFailure,
+                [.down, .unreachable].contains(failure.kind) || failure == .late,
+                DialResult(dialing: server.address.host, port: server.address.port) != .accepted
+            else { continue }
+            status.portFaults.append(
+                PortFault(
+                    server: server.id, port: server.address.port, isTaken: false,
+                    text: "this machine cannot reach the client port of server \(server.id), "
+                        + "\(server.clientAddress) (\(failure))"))
+        }
         return status
     }
 

@@ -80,6 +80,8 @@ package struct ServerAnswer {
     package private(set) var configuration = ""
     /// Whether the server has answered anything at all.
     package private(set) var hasAnswered = false
+    /// Why the client port has not answered, if the AdminServer has.
+    private(set) var clientPortFailure: ProbeFailure?
     /// Why it has not; nil if it has, or if it was not asked.
     package private(set) var failure: ProbeFailure?
 
@@ -119,7 +121,7 @@ package struct ServerAnswer {
     /// Takes the answer of the AdminServer, because the client port rejects the launcher.
     private mutating func read(_ answer: AdminState, of server: AskedServer) {
         guard let told = answer.summary, server.isOwn(answer.configuration) else { return }
-        (hasAnswered, failure) = (true, nil)
+        (hasAnswered, clientPortFailure, failure) = (true, failure, nil)
         summary = told
         figures = answer.figures
         configuration = answer.configuration

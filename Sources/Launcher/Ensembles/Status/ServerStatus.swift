@@ -84,6 +84,11 @@ package struct ServerStatus: Sendable {
     /// Why the server has not answered; nil if it has, or if it certainly does not run.
     package private(set) var failure: ProbeFailure?
 
+    /// Why its client port has not answered, if its AdminServer has.
+    private(set) var clientPortFailure: ProbeFailure?
+    /// Whether it runs, but has another client port than the guessed one.
+    package private(set) var isAtUnknownPort = false
+
     /// Whether the server may serve other clients, although it does not answer this command.
     package var isUnknown: Bool {
         switch failure?.kind {
@@ -102,6 +107,7 @@ package struct ServerStatus: Sendable {
     /// The state in one or two words.
     package var state: String {
         if let mode { return mode }
+        if isAtUnknownPort { return "unknown" }
         if isElsewhere { return hasAnswered ? "not serving" : ServerStatus.silence }
         if problem != nil { return "unreachable" }
         if pid == nil { return isStoppedOnPurpose ? "stopped" : "dead" }
@@ -136,6 +142,10 @@ package struct ServerStatus: Sendable {
                 all[index].epoch = epoch
             }
         }
+        for index in all.indices
+        where folders[index].server.isClientPortGuessed && all[index].failure != nil {
+            all[index].lookForProcess(of: folders[index].server)
+        }
         let rest = all.indices.filter {
             all[$0].hasAnswered && !all[$0].tellsHealth && answers[$0].summary.product != .apache
         }
@@ -162,8 +172,18 @@ package struct ServerStatus: Sendable {
         isJoining = (try? folder.fileSystem.exists(folder.joiningPath)) ?? false
     }
 
+    /// Tells a server that is down from one with another client port, by its election port.
+    private mutating func lookForProcess(of server: ServerSpec) {
+        guard failure?.kind == .down,
+            DialResult(dialing: server.host, port: server.ports.election) == .accepted
+        else { return }
+        isAtUnknownPort = true
+        failure = ProbeFailure(.unreachable, "it runs, but its client port is unknown")
+    }
+
     private mutating func read(_ answer: ServerAnswer) {
         let summary = answer.summary
+        clientPortFailure = answer.clientPortFailure
         (hasAnswered, failure) = (answer.hasAnswered, answer.failure)
         mode = summary.mode
         zxid = summary["Zxid"]

@@ -31,7 +31,7 @@ package struct StatusTable {
             isColoured && title == "STATE" ? StatusTable.colour(of: status.servers[row]) : nil
         }
         let summary = status.summary.plainText
-        let isShort = status.quorum.mayFail == nil
+        let isShort = !status.hasQuorum
         lines += ["", isColoured && isShort ? "\u{1b}[31m\(summary)\u{1b}[0m" : summary]
         if let backup = status.backup { lines.append(backup.text) }
         return lines.joined(separator: "\n")

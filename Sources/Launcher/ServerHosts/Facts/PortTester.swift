@@ -37,6 +37,13 @@ package protocol PortTester: AnyObject, Sendable {
     func dial(_ host: String, ports: [Int]) -> [DialResult]?
 }
 
+extension DialResult {
+    /// Dials a port from this machine.
+    package init(dialing host: String, port: Int) {
+        self = LocalPorts.shared.dial(host, ports: [port])?.first ?? .refused
+    }
+}
+
 /// This machine.
 final class LocalPorts: PortTester {
     static let shared = LocalPorts()

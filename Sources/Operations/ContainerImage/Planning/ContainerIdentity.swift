@@ -28,7 +28,9 @@ struct ContainerIdentity {
             throw ContainerProblems(
                 "this is server \(found.id) (id from \(found.source)), but the data volume belongs "
                     + "to server \(stored) (id from \(file)). Give server \(found.id) its own "
-                    + "volume, or set ZOO_MY_ID=\(stored) if this is server \(stored)")
+                    + "volume, or set ZOO_MY_ID=\(stored) if this is server \(stored). If it has never "
+                    + "served, delete the container with its anonymous volumes: docker compose rm -sfv SERVICE"
+            )
         }
         if let found, !ids.isEmpty, !isAlone, !ids.contains(found.id) {
             guard !hasAgreedMembers || stored == nil else {

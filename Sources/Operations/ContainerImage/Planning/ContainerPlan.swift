@@ -92,6 +92,8 @@ package struct ContainerPlan: Equatable, Sendable {
     package var obsolete: [String] = []
     /// Notes for the log: the source of each setting, and variables that were ignored.
     package var notes: [String] = []
+    /// Nil if the list of servers in the environment agrees with the members.
+    package var outdatedList: OutdatedList?
     /// The way to ask the server about its health.
     package var health = ContainerHealth.words(host: "localhost", port: 2181)
     /// What programs in the container need to connect to the server.

@@ -112,6 +112,7 @@ struct ContainerServerPlanner {
     var environment: ContainerEnvironment
     var settings = ContainerSettings()
     var notes: [String] = []
+    private var outdatedList: OutdatedList?
     private let directory: String
     private let file: String?
 
@@ -220,7 +221,7 @@ struct ContainerServerPlanner {
         var plan = ContainerPlan(.serve(configuration: path))
         plan.variables = environment.serverVariables
         plan.log = environment.log
-        plan.obsolete = obsolete
+        (plan.obsolete, plan.outdatedList) = (obsolete, outdatedList)
         plan.files = loginFile
         // A server that only joins must not close the tree of others.
         if settings["db.autocreate"] != "false" { plan.rootUsers = logins.rootUsers }
@@ -283,8 +284,14 @@ struct ContainerServerPlanner {
         for name in sorted {
             let path = "\(data)/\(name)"
             guard let text = situation.read(path), !text.isEmpty,
-                (try? DynamicFile.parse(text, file: path)) != nil
+                let members = try? DynamicFile.parse(text, file: path)
             else { continue }
+            // These set-ups change the members without the list.
+            let changers = ["AVIARY_STATEFUL_SET", "AVIARY_SHARED_DIR", "AVIARY_JOIN"]
+            if changers.allSatisfy({ situation.variables[$0] ?? "" == "" }) {
+                outdatedList = OutdatedList(settings, members: members)
+            }
+            notes += outdatedList.map { ["\($0.text). To correct that, \($0.cure)"] } ?? []
             settings.remove { Membership.isKey($0.key) }
             settings.set("dynamicConfigFile", path, "the data volume")
             notes.append(

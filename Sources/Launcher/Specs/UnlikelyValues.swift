@@ -1,0 +1,24 @@
+// Values that servers accept, but that mostly come from a wrong unit.
+
+extension ConfigEntry {
+    /// The unlikely values of each key, and its unit.
+    private static let unlikely: [String: (values: ClosedRange<Int>, unit: String)] = [
+        "jute.maxbuffer": (1...4096, "bytes; for 4 MiB write 4194304"),
+        "tickTime": (1...10, "milliseconds; for 2 seconds write 2000"),
+        "minSessionTimeout": (1...60, "milliseconds; for 4 seconds write 4000"),
+        "maxSessionTimeout": (1...600, "milliseconds; for 40 seconds write 40000"),
+        "aviary.leaderTimeoutMs": (1...10, "milliseconds; for 2 seconds write 2000"),
+        "syncLimit": (1000...Int.max, "ticks, each of tickTime milliseconds; 5 is usual"),
+        "autopurge.purgeInterval": (3600...Int.max, "hours; for a day write 24"),
+        "preAllocSize": ((16 << 20)...Int.max, "KiB; for 64 MiB write 65536"),
+    ]
+
+    /// A warning if the value can hardly be meant.
+    var doubt: String? {
+        let name = key.hasPrefix("zookeeper.") ? String(key.dropFirst("zookeeper.".count)) : key
+        guard let (values, unit) = Self.unlikely[name], let number = Int(value),
+            values.contains(number)
+        else { return nil }
+        return "\(key): \(value) can hardly be meant. It counts \(unit)"
+    }
+}

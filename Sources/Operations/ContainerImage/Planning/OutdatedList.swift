@@ -1,0 +1,37 @@
+// With reconfigEnabled, an edit of the list in the environment changes no member.
+
+internal import AviaryRecords
+internal import Configuration
+internal import Specs
+
+/// A list of servers in the environment that differs from the members in the data volume.
+package struct OutdatedList: Equatable, Sendable {
+    /// Both lists.
+    package let text: String
+    package let cure: String
+
+    /// Compares ids, roles and the ports between servers; nil if they agree, or if there is no list.
+    init?(_ settings: ContainerSettings, members: Membership) {
+        let lines = settings.all.filter { $0.key.hasPrefix("server.") }
+        let text = lines.map { "\($0.key)=\($0.value)\n" }.joined()
+        guard let source = lines.first?.source,
+            let listed = try? DynamicFile.parse(text, file: source)
+        else { return nil }
+        let isSame =
+            listed.members.count == members.members.count
+            && listed.members.allSatisfy { own in
+                members.member(own.id).map { $0.role == own.role && $0.isAt(own) } ?? false
+            }
+        guard !isSame else { return nil }
+        func words(_ list: Membership) -> String {
+            list.members.map { "server.\($0.id)=\($0.description)" }.joined(separator: " ")
+        }
+        self.text =
+            "\(source) has no effect, and differs from the members. It lists: \(words(listed)). "
+            + "The members are: \(words(members))"
+        let setting = settings.all.first { $0.key == "reconfigEnabled" }?.source ?? "the settings"
+        cure =
+            "write the members into \(source). Or, to let your list count, take reconfigEnabled out of "
+            + "\(setting) for all servers, and type: docker compose up -d --remove-orphans"
+    }
+}

@@ -1,0 +1,78 @@
+// Whether new clients can work at each server, and find it where the spec says.
+
+import AviaryRecords
+import Configuration
+import EnsemblePlan
+package import Ensembles
+import Messages
+import ServerHosts
+import Specs
+
+extension Doctor {
+    /// Opens a session at each server that serves, and names those where that fails.
+    package static func clients(of ensemble: ManagedEnsemble) async -> [Finding] {
+        let status = ensemble.status()
+        guard status.quorum.mayFail != nil else { return [] }
+        let serving = status.servers.filter { $0.mode != nil }.map(\.id)
+        var found = await ensemble.tryClients(at: serving)
+        // An election or a restart can end one attempt.
+        let failed = found.filter { $0.value.fault != nil }.map(\.key)
+        if !failed.isEmpty {
+            let still = ensemble.status().servers.filter { $0.mode != nil }.map(\.id)
+            found = found.filter { !failed.contains($0.key) }
+            found.merge(await ensemble.tryClients(at: failed.filter(still.contains))) { $1 }
+        }
+        return clients(found, status, isRemote: ensemble.spec.runtime == .ssh)
+    }
+
+    private static func clients(
+        _ found: [Int: ClientAccess], _ status: EnsembleStatus, isRemote: Bool
+    ) -> [Finding] {
+        let all = found.sorted { $0.key < $1.key }
+        let unreached = all.filter { if case .unreached = $0.value { true } else { false } }
+        if isRemote, unreached.count == all.count, let reason = all.first?.value.fault {
+            return [
+                Finding(
+                    "clients-unchecked", .warning,
+                    "this machine reaches no client port, so clients may not either: \(reason)",
+                    remedy:
+                        "\(run: .cli, "-server", "HOST:PORT", "ls", "/")   # on a client's machine")
+            ]
+        }
+        let shut = all.filter { $0.value.fault != nil }.map(\.key)
+        let rest =
+            status.quorum(without: shut).mayFail.map { "\($0) may fail" } ?? "there is no majority"
+        return all.compactMap { id, access in
+            switch access {
+            case .works: return nil
+            case .unknown(let reason):
+                return Finding(
+                    "clients-unchecked", .hint, server: id,
+                    "the doctor cannot try a client at server \(id): \(reason)",
+                    remedy: "# try one of your applications")
+            case .unreached(let reason), .dropped(let reason):
+                let cure: Message =
+                    access == .dropped(reason)
+                    ? "\(run: .logs, id, "-n", 20)   # names the limit, such as jute.maxbuffer or maxClientCnxns; raise it in the spec"
+                    : "sudo iptables-save   # on both machines; open that port, or choose another one in the spec"
+                return Finding(
+                    "clients-shut-out", .error, server: id,
+                    "server \(id) serves no new client: \(reason). Without such servers, \(rest)",
+                    remedy: cure)
+            }
+        }
+    }
+
+    static func hostDiffers(_ displacement: Displacement) -> Finding {
+        Finding(
+            "host-differs", .warning, server: displacement.server, displacement.text,
+            remedy: displacement.wayBack.map {
+                "\($0)   # moves it back; or write \(displacement.host) into the entry"
+            } ?? "# \(displacement.edit)")
+    }
+
+    /// Returns the finding for a container whose list of servers has no effect.
+    package static func outdatedList(_ text: String, cure: String) -> Finding {
+        Finding("list-outdated", .warning, text, remedy: "# \(cure)")
+    }
+}
