@@ -114,7 +114,7 @@ def test_a_blocked_port_is_found_before_a_server_votes_and_by_the_doctor(machine
         firewall("-A", number)
     try:
         for servers in ((1, 2, 3, 4), {1: 1, 2: 2, 3: 4}):
-            assert f"cannot reach port 2888 of server {max(servers)}" in launcher("apply", write_spec(machines, path, servers), code=1)
+            assert "cannot reach port 2888 of server 4" in launcher("apply", write_spec(machines, path, servers), code=1)
             assert members(f"{machines.address(1)}:2181") == before
         ran = subprocess.run([places.aviary_binary(), "doctor", "--json", "--dir", tmp_path / "home"], text=True, capture_output=True)
         [found] = [each for each in json.loads(ran.stdout) if each["code"] == "port-unreachable"]
@@ -153,17 +153,18 @@ def test_a_stranger_on_a_new_host_stays_as_it_is(machines, launcher, tmp_path):
     assert theirs.read_text() == "aviary.ensemble=orders.0123456789abcdef\n"
 
 
-def test_a_move_that_fails_goes_back(machines, launcher, kazoo, tmp_path):
+def test_a_move_that_fails_leaves_the_old_server_alone(machines, launcher, kazoo, tmp_path):
     path = tmp_path / "orders.yaml"
     launcher("up", write_spec(machines, path, (1, 2, 3)), "--detach")
     kazoo(f"{machines.address(1)}:2181").create("/kept", b"1")
     # No check finds that the log of the new server cannot be opened.
-    (machines.state(4) / "orders/3/server.log").mkdir(parents=True)
+    (machines.state(4) / "orders/4/server.log").mkdir(parents=True)
+    before = machines.processes_of(3)
     said = launcher("apply", write_spec(machines, path, {1: 1, 2: 2, 3: 4}), code=1)
-    assert "It serves at its old address again" in said, said
+    assert "server 4 could not be started" in said and machines.processes_of(3) == before, said
     assert members(f"{machines.address(1)}:2181")[3].startswith(f"{machines.address(3)}:2888:3888:participant")
     assert kazoo(f"{machines.address(3)}:2181").get("/kept")[0] == b"1"
-    shutil.rmtree(machines.state(4) / "orders/3")
+    shutil.rmtree(machines.state(4) / "orders/4")
     launcher("apply", path)
 
 

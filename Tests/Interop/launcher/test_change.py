@@ -551,13 +551,13 @@ def test_the_launcher_says_whether_a_change_makes_the_spec_file_outdated(aviary)
     aviary.do("up", "--detach", file)
     code, _, err = aviary("roll", 1)
     assert code == 0 and f"{file}" not in err, err
-    # After a replacement the file still describes this ensemble. `replace` and `plan` say so.
+    # After a replacement the file still describes this ensemble. `replace` says so, once.
     for old, new in ((3, 4), (1, 5)):
         code, out, err = aviary("replace", old)
         assert code == 0 and f"server {old} is now server {new}" in err and "The file needs no edit." in err, err
         assert "Clients now connect to" not in out, out
         code, out, err = aviary("plan", file)
-        assert code == 0 and "no changes" in out and f"server {old} is now server" in err, out + err
+        assert code == 0 and "no changes" in out and "is now server" not in err, out + err
     assert "nothing to change" in aviary.do("apply", file)
     new = max(aviary.servers())
     assert sorted(aviary.servers()) == [2, 4, 5]

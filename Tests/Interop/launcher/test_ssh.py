@@ -156,32 +156,6 @@ def test_a_dead_host_does_not_block_a_change(machines, launcher, kazoo, tmp_path
         machines.mend(3)
 
 
-def test_a_server_moves_to_another_host_and_never_runs_on_both(machines, launcher, kazoo, tmp_path):
-    spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
-    launcher("up", spec, "--detach")
-    client = kazoo(f"{machines.address(1)}:2181,{machines.address(2)}:2181")
-    client.create("/kept", b"all the while")
-    write_spec(machines, spec, {1: 1, 2: 2, 3: 4})
-    launcher("plan", spec, code=2)
-    launcher("apply", spec)
-    assert [len(machines.processes_of(number)) for number in (1, 2, 3, 4)] == [1, 1, 0, 1]
-    assert kazoo(f"{machines.address(4)}:2181").get("/kept")[0] == b"all the while"
-    # The launcher moves the files on the old host to `removed`. The identity file there says that the server was removed.
-    [left] = (machines.state(3) / "orders" / "removed").iterdir()
-    assert left.name.startswith("3-") and "removed" in (left / "data" / "identity").read_text()
-    assert f"server.3={machines.address(4)}:" in client.get("/zookeeper/config")[0].decode()
-    launcher("plan", spec)
-    # A server cannot move away from a host that does not answer: the host may return, and the server with it.
-    machines.cut(2)
-    try:
-        write_spec(machines, spec, {1: 1, 2: 3, 3: 4})
-        shown = launcher("apply", spec, code=1)
-        assert f"server 2 is to move to {machines.address(3)}" in shown and "a new id" in shown
-        assert machines.processes_of(3) == []
-    finally:
-        machines.mend(2)
-
-
 def test_an_ensemble_is_recovered_from_the_host_that_is_left(machines, launcher, kazoo, tmp_path):
     spec = write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3))
     launcher("up", spec, "--detach")

@@ -533,10 +533,38 @@ def test_commands_see_a_compose_ensemble_from_the_host_and_from_inside(project, 
     host, addresses = Launcher(tmp_path), [f"127.0.0.1:{port}" for port in ensemble.ports.values()]
     assert "3 serving" in host.do("status", ",".join(addresses))
     host.do("doctor", ",".join(addresses))
-    assert "quorum unknown" in host.do("status", addresses[0], code=69)
+    assert "a majority serves, but 2 of 3 servers cannot be asked" in host.do("status", addresses[0])
     shown = host.do("doctor", addresses[0])
     assert "has not checked servers 2, 3" in shown and "recover" not in shown
     assert not json.loads(containers[0].exec("aviary", "top", "--by", "client", "--once", "--json"))["silent"]
+
+
+@pytest.mark.budget(400)
+def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project):
+    def file(count, extra):
+        servers = " ".join(f"server.{each}=zoo{each}:2888:3888;2181" for each in range(1, count + 1))
+        services = {f"zoo{each}": {"image": engine.image, "hostname": f"zoo{each}", "volumes": [f"data{each}:/data", f"log{each}:/datalog"],
+                                   "environment": {"ZOO_SERVERS": servers, **extra}} for each in range(1, count + 1)}
+        return json.dumps({"services": services, "volumes": {f"{kind}{each}": None for kind in ("data", "log") for each in range(1, 6)}})
+    dynamic = {"ZOO_CFG_EXTRA": "reconfigEnabled=true"}
+    ensemble = project(file(3, dynamic))
+
+    def up(count, extra):
+        ensemble.text = file(count, extra)
+        ensemble("up", "-d", "--remove-orphans")
+        return [ensemble.container(f"zoo{each}").wait_ready() for each in (1, 2, 3)][0]
+    first = up(3, dynamic)
+    first.exec("aviary", "cli", "create", "/kept", "1")
+    assert json.loads(first.exec("aviary", "doctor", "--json")) == []
+    first = up(5, dynamic)
+    [found] = json.loads(first.exec("aviary", "doctor", "--json"))
+    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log()
+    assert "take reconfigEnabled out of ZOO_CFG_EXTRA" in found["remedy"]
+    first = up(5, {})
+    first.exec("aviary", "wait", "--for", "synced")
+    assert "5 serving, 2 more may fail" in first.exec("aviary", "status")
+    assert json.loads(first.exec("aviary", "doctor", "--json")) == []
+    assert ensemble.container("zoo5").exec("aviary", "cli", "get", "/kept").strip() == "1"
 
 
 @pytest.mark.budget(300)

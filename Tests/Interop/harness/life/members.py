@@ -48,6 +48,8 @@ class Walk:
         self.dead_hosts: set[int] = set()
         self.strangers: list[socket.socket] = []
         self.lines: dict[int, str] = {}
+        # The highest id that a member has had.
+        self.highest = max(ENTRIES)
 
     def entry(self, number: int) -> dict:
         return {"id": number, "role": "participant"} | ({"host": self.hosts.address(number)} if self.hosts else {})
@@ -68,7 +70,9 @@ class Walk:
         code, _, err = self.aviary(*words, "--timeout", 40, seconds=400)
         print(f"aviary {' '.join(map(str, words))} -> {code}\n{self.path.read_text() if words[0] == 'apply' else ''}\n{err}", flush=True)
         eventually(lambda: all(row["mode"] for row in self.rows().values()), 30, "all living servers", every=0.3)
-        self.lines = members(",".join(row["client"] for row in self.rows().values()))
+        # A new client must work at each address that clients are told.
+        self.lines = [members(row["client"]) for row in self.rows().values()][-1]
+        self.highest = max(self.highest, *self.lines)
         assert not code or self.lines == before, "a command has failed half way"
         assert self.lines.keys() == self.aviary.servers().keys()
         assert len(self.voters() - self.dead) * 2 > len(self.voters())
@@ -118,7 +122,7 @@ class Walk:
         entry = file[number]
         if self.hosts and self.random.random() < 0.7:
             entry["host"] = self.hosts.address(BAD_HOST)
-            return self.random.choice((self.meet_firewall, self.meet_stranger))(file, self.servers[number])
+            return self.random.choice((self.meet_firewall, self.meet_stranger))(file, self.highest + 1)
         with socket.create_server(("127.0.0.1", places.free_port())) as other:
             is_typo = self.hosts or self.random.random() < 0.5
             entry |= {"host": "zk.invalid"} if is_typo else {"ports": {"client": other.getsockname()[1]}}
@@ -170,6 +174,7 @@ class Walk:
         self.lines = members(addresses)
         [self.servers[number]] = self.lines.keys() - others
         self.repaired[self.servers[number]] = self.spares.pop(0)
+        self.highest = max(self.highest, *self.lines)
 
     def kill(self, number: int) -> None:
         server = self.servers[number]
