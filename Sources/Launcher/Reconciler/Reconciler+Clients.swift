@@ -15,13 +15,15 @@ struct ClientChecks {
 
     /// Whether a failure at this server is the work of the change.
     ///
-    /// A server that did not serve before must work if any other one did.
+    /// A server that did not serve before must work if all others did.
     func isPromised(_ id: ServerID) -> Bool {
         guard let before, !ChangeMutant.oldFaultBlamed.isOn else { return before != nil }
-        return before[id].map { $0 == .works } ?? before.values.contains(.works)
+        return before[id].map { $0 == .works }
+            ?? (!before.isEmpty && before.values.allSatisfy { $0 == .works })
     }
 
     mutating func performed(_ step: ChangeStep, _ view: EnsembleView) {
+        failingSince = nil
         switch step {
         case .start(let id), .startJoiner(let id), .restart(let id), .reload(let id): due.insert(id)
         case .add(let member), .change(let member): due.insert(member.id)
@@ -55,7 +57,10 @@ extension Reconciler {
             let isInterim = present == goal.interimClientPorts[id] && present ?? port != port
             return view.isSynced(id) && clients.isPromised(id) && !isInterim
         }
-        guard !ids.isEmpty, !ChangeMutant.clientsUntried.isOn else { return true }
+        guard !ids.isEmpty, !ChangeMutant.clientsUntried.isOn else {
+            clients.failingSince = nil
+            return true
+        }
         let begun = clock.now
         let found = await runtime.tryClients(at: ids, view)
         clients.due.subtract(ids.filter { found[$0]?.fault == nil })

@@ -89,7 +89,9 @@ package final class Reconciler {
         let decision = ChangePlanner.decide(view, adapted)
         let isLastRound = adapted.laterRounds.isEmpty
         if isInterrupted, decision != .done || !isLastRound { throw ChangeFailure.interrupted }
-        if decision.goesOn(from: view), try await !areClientsServed(view, adapted) {
+        if !decision.goesOn(from: view) {
+            clients.failingSince = nil
+        } else if try await !areClientsServed(view, adapted) {
             return .again(afterMilliseconds: 100)
         }
         switch decision {

@@ -13,7 +13,7 @@ extension Doctor {
     package static func clients(of ensemble: ManagedEnsemble) async -> [Finding] {
         let status = ensemble.status()
         guard status.quorum.mayFail != nil else { return [] }
-        let serving = status.servers.filter { $0.mode != nil }.map(\.id)
+        let serving = status.servers.filter { ![nil, "read-only"].contains($0.mode) }.map(\.id)
         var found = await ensemble.tryClients(at: serving)
         // An election or a restart can end one attempt.
         let failed = found.filter { $0.value.fault != nil }.map(\.key)
@@ -22,19 +22,21 @@ extension Doctor {
             found = found.filter { !failed.contains($0.key) }
             found.merge(await ensemble.tryClients(at: failed.filter(still.contains))) { $1 }
         }
-        return clients(found, status, isRemote: ensemble.spec.runtime == .ssh)
+        return clients(found, status, remote: ensemble.idsOnOtherMachines)
     }
 
     private static func clients(
-        _ found: [Int: ClientAccess], _ status: EnsembleStatus, isRemote: Bool
+        _ found: [Int: ClientAccess], _ status: EnsembleStatus, remote: [Int]
     ) -> [Finding] {
         let all = found.sorted { $0.key < $1.key }
-        let unreached = all.filter { if case .unreached = $0.value { true } else { false } }
-        if isRemote, unreached.count == all.count, let reason = all.first?.value.fault {
+        let away = all.filter { remote.contains($0.key) }.map(\.value)
+        if away.allSatisfy({ if case .unreached = $0 { true } else { false } }),
+            let reason = away.first?.fault
+        {
             return [
                 Finding(
                     "clients-unchecked", .warning,
-                    "this machine reaches no client port, so clients may not either: \(reason)",
+                    "this machine reaches no client port of another host, so clients may not either: \(reason)",
                     remedy:
                         "\(run: .cli, "-server", "HOST:PORT", "ls", "/")   # on a client's machine")
             ]

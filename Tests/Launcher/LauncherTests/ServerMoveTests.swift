@@ -94,3 +94,27 @@ func `after a repair, the advised command or an edit makes the file true`(byEdit
         #expect(spec != nil && problems.contains { $0.message.contains("bytes") } == isDoubted)
     }
 }
+
+@Test func `a move that was given up does not count as the host of its entry`() throws {
+    let record = try spec("abc")
+    var moved = desired(record)
+    try moved.adopt(spec("abd"))
+    var repair = desired(record, former: [moved.spec.servers[2]])
+    try repair.replace(3, on: RepairSpec.Spare(host: "s"))
+    let after = desired(repair.spec, former: [moved.spec.servers[2], record.servers[2]])
+    #expect(!after.isStale(record) && after.displacements.map(\.named) == ["c"])
+    #expect(after.spares(for: 5).map(\.host) == ["c"])
+}
+
+@Test func `an edit of a host counts before it is applied`() throws {
+    let (record, file) = (try spec("abc"), try spec("asc"))
+    var first = desired(record)
+    try first.replace(2, on: RepairSpec.Spare(host: "s"))
+    var second = desired(first.spec, former: [record.servers[1]])
+    second.specFile = { file }
+    #expect(second.spares(for: 4).isEmpty)
+    try second.replace(4, on: RepairSpec.Spare(host: "t"))
+    var after = desired(second.spec, former: [record.servers[1], first.spec.servers[2]])
+    try after.adopt(file)
+    #expect(!after.hasEdits && after.displacements.map(\.named) == ["s"])
+}

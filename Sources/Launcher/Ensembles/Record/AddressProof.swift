@@ -210,11 +210,11 @@ package struct AddressProof {
                 ++ "your clients can reach that port, with --no-client-check")
     }
 
-    /// Whether this machine reaches the present client port of a server, or for a new one any.
+    /// Whether this machine reaches the present client port of a server, or for a new one all.
     private func isServed(like files: ServerFolder) -> Bool {
         let present = record.servers.filter { serving.contains($0.id) }
         let own = present.filter { $0.id == files.server.id }
-        return (own.isEmpty ? present : own).contains {
+        return (own.isEmpty ? present : own).allSatisfy {
             DialResult(dialing: record.clientHost(of: $0), port: $0.ports.client) == .accepted
         }
     }

@@ -19,6 +19,7 @@ extension DesiredState {
         let places = places
         let reading = try places.read(new)
         standIns = reading.standIns
+        for entry in new.servers where !new.isCount { entryHosts[entry.id] = entry.host }
         if !new.isCount { usedIDs.formUnion(new.servers.map(\.id)) }
         var result = try reading.spec.completed(by: spec, notes: &notes)
         result.ssh = new.ssh ?? spec.ssh

@@ -43,12 +43,14 @@ extension DesiredState {
         guard spec.runtime == .ssh else { return [] }
         let places = places
         return spec.servers.compactMap { server in
-            guard let last = places.lastOnEntryHost(inPlaceOf: server), last.host != server.host
-            else { return nil }
+            let entry = standIns.first { $0.value == server.id }?.key
+            let named =
+                entryHosts[entry ?? server.id]
+                ?? places.sinceEntryHost(inPlaceOf: server).first?.host
+            guard let named, named != server.host else { return nil }
             return Displacement(
-                entry: standIns.first { $0.value == server.id }?.key ?? places.place(of: server.id),
-                server: server.id, named: last.host, host: server.host,
-                occupant: spec.servers.first { $0.host == last.host }?.id)
+                entry: entry ?? places.place(of: server.id), server: server.id, named: named,
+                host: server.host, occupant: spec.servers.first { $0.host == named }?.id)
         }
     }
 
@@ -58,26 +60,30 @@ extension DesiredState {
     package func spares(for id: Int) -> [RepairSpec.Spare] {
         let places = places
         let ordered = spec.servers.filter { $0.id == id } + spec.servers.filter { $0.id != id }
-        let named = ordered.compactMap { places.lastOnEntryHost(inPlaceOf: $0) }
+        let named = ordered.compactMap { places.sinceEntryHost(inPlaceOf: $0).first }
+        // The operator can have taken a host out of the file, without an apply.
+        let listed = named.contains { !spec.hasHost($0.host) } ? specFile() : nil
         let busy = former.filter {
             leftovers.contains($0.id) && !ChangeMutant.leftoverIgnored.isOn
                 || ChangeMutant.formerHostUnused.isOn
         }
+        let more = named.filter { listed?.hasHost($0.host) ?? true }
         return spec.spares(
-            for: id, besides: named.map(RepairSpec.Spare.init(hostOf:)), except: busy.map(\.host))
+            for: id, besides: more.map(RepairSpec.Spare.init(hostOf:)), except: busy.map(\.host))
     }
 
     /// Replaces a server by a new one on a spare host, with the same ports and directories.
     package mutating func replace(_ id: Int, on spare: RepairSpec.Spare) throws(LauncherError) {
         guard let old = spec.servers.first(where: { $0.id == id }) else { return }
         let places = places
-        let home = places.lastOnEntryHost(inPlaceOf: old).flatMap {
+        let home = places.sinceEntryHost(inPlaceOf: old).first.flatMap {
             $0.host == spare.host ? $0 : nil
         }
         var server = old
         (server.id, server.host, server.zone) = (try nextID(), spare.host, spare.zone)
         server.listen = home?.listen ?? spec.listen
         insert(server, inPlaceOf: old, places)
+        entryHosts = [:]
         guard home != nil, let index = spec.servers.firstIndex(where: { $0.id == server.id })
         else { return }
         spec.servers[index].succession?.chosen.subtract([.host, .zone, .listen])
@@ -96,7 +102,7 @@ extension DesiredState {
                     + (other.id == id ? " already: leave --host out" : ": name a free host"))
         }
         let places = places
-        let named = spec.servers.compactMap { places.lastOnEntryHost(inPlaceOf: $0) }
+        let named = spec.servers.compactMap { places.sinceEntryHost(inPlaceOf: $0).first }
         let known = named.map(RepairSpec.Spare.init(hostOf:)) + (spec.repair?.spares ?? [])
         let zone = spec.servers.first { $0.id == id }?.zone
         try replace(id, on: known.first { $0.host == host } ?? .init(host: host, zone: zone))

@@ -39,6 +39,10 @@ package struct DesiredState {
     var isRunning: (ServerSpec) -> Bool = { _ in true }
     /// Whether a host name leads to the machine of a server of the record.
     var isMachine: (_ of: ServerSpec, _ host: String) -> Bool = { _, _ in false }
+    /// The host in each entry of an adopted spec.
+    var entryHosts: [Int: String] = [:]
+    /// Reads the ensemble's spec file; nil if this machine has none.
+    var specFile: () -> EnsembleSpec? = { nil }
     /// The former servers that may still run.
     var leftovers: Set<Int> = []
     /// Asks the servers of the record which of them serve clients.
@@ -67,7 +71,7 @@ package struct DesiredState {
             return Set(status.servers.filter { $0.mode != nil }.map(\.id))
         }
         isMachine = { ServerFolder($0, of: record, in: folder.path).isOnMachine(named: $1) }
-        leftovers = state.leftovers
+        (leftovers, specFile) = (state.leftovers, { state.specInFile })
         removedFolder = folder.removedPath
     }
 

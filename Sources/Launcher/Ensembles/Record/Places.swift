@@ -64,14 +64,18 @@ struct Places {
             ?? known.servers.last { place(of: $0.id) == wanted }
     }
 
-    /// Returns the last server in the place of a member that had the host of its entry.
+    /// Returns the servers of a member's place, from the last one that had the host of the entry.
     ///
-    /// That is the member itself, unless a repair or `replace --host` has chosen its host.
-    func lastOnEntryHost(inPlaceOf member: ServerSpec) -> ServerSpec? {
+    /// That is only the member, unless a repair or `replace --host` has chosen its host.
+    func sinceEntryHost(inPlaceOf member: ServerSpec) -> ArraySlice<ServerSpec> {
+        // A successor that was given up has left before its predecessor.
+        func turn(_ id: Int) -> (Int, Int) { (formerIDs.lastIndex(of: id) ?? .max, id) }
+        let all = predecessors(of: member.id).sorted { turn($0.id) < turn($1.id) } + [member]
         let first = place(of: member.id)
-        return (predecessors(of: member.id) + [member]).last { server in
+        let last = all.lastIndex { server in
             server.succession.map { !$0.chosen.contains(.host) } ?? (server.id == first)
         }
+        return all[(last ?? 0)...]
     }
 
     /// The last server of each place that has none now, in the order of the places.
@@ -117,8 +121,8 @@ struct Places {
                 member.succession?.place == place(of: entry.id)
             {
                 // An entry that names the member's host, or one that it has left itself, means it.
-                let last = lastOnEntryHost(inPlaceOf: member)?.id ?? 0
-                old = before.filter { $0.id >= last && $0.host != member.host }
+                let since = sinceEntryHost(inPlaceOf: member)
+                old = (since.count > 1 ? Array(since) : before).filter { $0.host != member.host }
             }
             let isOld = old.contains { value.isSame(entry, $0) }
             if isOld || ChangeMutant.editIgnored.isOn {

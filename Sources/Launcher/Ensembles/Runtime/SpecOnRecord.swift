@@ -33,13 +33,19 @@ extension EnsembleState {
 
     /// The meaning of the ensemble's spec file now; nil if the file cannot be read.
     package var specStanding: SpecStanding? {
+        guard let file = specFile, let spec = specInFile, let desired = try? DesiredState(self)
+        else { return nil }
+        return SpecStanding(file, spec, desired)
+    }
+
+    /// What the ensemble's spec file says now; nil if it cannot be read.
+    var specInFile: EnsembleSpec? {
         guard let file = specFile, !NamedFile.isPassing(file),
             let bytes = (try? AtomicFile.read(file, in: POSIXFileSystem())) ?? nil
         else { return nil }
-        let (spec, _) = SpecParser.parse(
-            FileText.decode(bytes), file: file, defaultName: name, folders: SpecFolders(of: file))
-        guard let spec, let desired = try? DesiredState(self) else { return nil }
-        return SpecStanding(file, spec, desired)
+        return SpecParser.parse(
+            FileText.decode(bytes), file: file, defaultName: name, folders: SpecFolders(of: file)
+        ).spec
     }
 }
 

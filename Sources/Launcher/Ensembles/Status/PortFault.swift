@@ -21,9 +21,12 @@ extension ManagedEnsemble {
         var status = status()
         let modes = status.servers.reduce(into: [Int: String]()) { $0[$1.id] = $1.mode }
         status.portFaults = status.committed.map { portFaults(of: $0, modes: modes) } ?? []
-        // If no client port answers, the cause can be the place of this machine.
-        guard status.servers.contains(where: { $0.mode != nil && $0.clientPortFailure == nil })
-        else { return status }
+        let serving = status.servers.filter { $0.mode != nil }
+        guard serving.contains(where: { $0.clientPortFailure != nil }) else { return status }
+        // If no other host's client port answers, the cause can be the place of this machine.
+        let remote = idsOnOtherMachines
+        let judged = serving.filter { remote.isEmpty || remote.contains($0.id) }
+        guard judged.contains(where: { $0.clientPortFailure == nil }) else { return status }
         for server in status.servers where server.mode != nil {
             guard let failure = server.clientPortFailure,
                 [.down, .unreachable].contains(failure.kind) || failure == .late,
@@ -36,6 +39,11 @@ extension ManagedEnsemble {
                         + "\(server.clientAddress) (\(failure))"))
         }
         return status
+    }
+
+    /// The servers whose hosts are not this machine.
+    package var idsOnOtherMachines: [Int] {
+        spec.servers.filter { spec.runtime == .ssh && !MachineProbe.isHere($0.host) }.map(\.id)
     }
 
     /// Lets the machine of each serving voter dial the others; `modes` has the mode of each server.
