@@ -31,8 +31,12 @@ func `each mutant of a change is noticed`(mutant: ChangeMutant) async throws {
             let isRefused = try refusesTwoReadings()
             #expect(!isRefused)
         } else {
-            // Few walks reach these two, so the search begins at a seed that does.
-            let first = [.waitsTakeTurns: 62, .startBeforeMove: 110][mutant] ?? 1
+            // Few walks reach these, so the search begins at a seed that does.
+            let seeds: [ChangeMutant: Int] = [
+                .waitsTakeTurns: 62, .startBeforeMove: 110, .formerHostUnused: 111,
+                .leftoverIgnored: 291, .editIgnored: 17,
+            ]
+            let first = seeds[mutant] ?? 1
             await #expect(throws: MemberWalk.Failure.self) { try await walk(first...500) }
         }
     }
