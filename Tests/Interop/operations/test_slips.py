@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from harness import places
+from harness import closed, places
 from harness.ensemble import Ensemble
 from harness.launcher import Launcher
 from harness.server import Server
@@ -197,27 +197,38 @@ def test_a_server_with_a_later_epoch_stays_out_and_says_that_it_has_the_only_cop
     assert_paid(ensemble.start(1), kazoo)
 
 
-def test_the_doctor_restores_for_servers_of_the_launcher(tmp_path: pathlib.Path, aviary: Aviary, kazoo: Any) -> None:
-    launcher = Launcher(tmp_path)
-    launcher.do("up", "--detach")
-    name = launcher.status()["ensemble"]
-    home = tmp_path / "home" / name
+@pytest.mark.budget(400)
+@pytest.mark.parametrize("runtime", ["process", "ssh", pytest.param("docker", marks=pytest.mark.machine)])
+def test_the_doctor_restores_for_servers_of_the_launcher(tmp_path: pathlib.Path, request: pytest.FixtureRequest, kazoo: Any, runtime: str) -> None:
+    launcher, file = Launcher(tmp_path), tmp_path / "orders.yaml"
+    spec: dict[str, Any] = {"runtime": runtime, "tls": "auto", "supervise": False, "servers": 3, "ports": places.free_port()}
+    data = {number: tmp_path / f"home/orders/{number}/data" for number in (1, 2)}
+    if runtime == "ssh":
+        hosts = request.getfixturevalue("machines")
+        spec |= {"ssh": hosts.login, "servers": [{"id": number, "host": hosts.address(number)} for number in (1, 2, 3)]}
+        data = {number: hosts.state(number) / f"orders/{number}/data" for number in data}
+    elif runtime == "docker":
+        spec["docker"] = {"image": request.getfixturevalue("module_engine").image}
+    file.write_text(json.dumps(spec))
+    request.addfinalizer(lambda: launcher("down", "orders", "--purge"))
+    launcher.do("up", file, "--detach")
+    options = closed.application(launcher.do, tmp_path / "shop")
     launcher.do("down")
-    for number in "12":
-        shutil.copytree(home / number / "data", tmp_path / f"backup{number}")
+    for number, folder in data.items():
+        subprocess.run(["cp", "-a", folder, tmp_path / f"backup{number}"], check=True)
     launcher.do("up", "--detach")
-    pay(kazoo(launcher.servers()[3]["client"]))
+    pay(kazoo(launcher.servers()[3]["client"], **options))
     launcher.do("down")
-    for number in "12":
-        shutil.rmtree(home / number / "data")
-        shutil.copytree(tmp_path / f"backup{number}", home / number / "data")
-    launcher("start", 1, 2)
+    for number, folder in data.items():
+        shutil.rmtree(folder)
+        (tmp_path / f"backup{number}").rename(folder)
+    launcher.do("start", 1, 2)
     launcher.leader()
     launcher.do("start", 3)
-    [finding] = eventually(lambda: alarms(aviary), 30, "the finding")
-    assert aviary("doctor")[0] == 1 and "--ensemble" in advised(launcher("status")[2], "restore")
-    type_advice(aviary, finding["remedy"], "restore")
-    assert sorted(kazoo(launcher.addresses()).get_children("/paid")) == INVOICES
+    [finding] = eventually(lambda: alarms(launcher), 60, "the finding")
+    assert launcher("doctor")[0] == 1 and "--ensemble" in advised(launcher("status")[2], "restore")
+    type_advice(launcher, finding["remedy"], "restore")
+    assert sorted(kazoo(launcher.addresses(), **options).get_children("/paid")) == INVOICES
 
 
 @pytest.fixture
