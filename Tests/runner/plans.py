@@ -133,7 +133,7 @@ def sources(*folders: str) -> list[pathlib.Path]:
 
 
 def full() -> list[Stage]:
-    builds = [build(), optimized(), tools("releases", "browser", "clickhouse", "applications", "cluster", "guest"),
+    builds = [build(), optimized(), tools("releases", "browser", "clickhouse", "applications", "cluster", "guest", "seaweed"),
               Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True),
               Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("optimized",), is_build=True),
               Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]

@@ -15,11 +15,11 @@ import pytest
 from harness import places
 from harness.chart import template
 from harness.launcher import Launcher, aviary  # noqa: F401  (a fixture)
+from harness.seaweed import WEED, prepare
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(600)]
 RCLONE = places.TOOLS / "rclone/bin/rclone"
-WEED = places.TOOLS / "seaweedfs/bin/weed"
 ROLES = {"admin": ["Admin", "Read", "Write", "List"], "store": ["Read:backups", "Write:backups", "List:backups"]}
 
 
@@ -50,10 +50,9 @@ class Store:
 
 @pytest.fixture(scope="module")
 def store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store]:
-    if not RCLONE.exists() or not (WEED.exists() or shutil.which("micromamba")):
+    prepare()
+    if not RCLONE.exists() or not WEED.exists():
         pytest.skip("rclone and SeaweedFS come from conda-forge, and there is no micromamba")
-    if not WEED.exists():
-        subprocess.run(["micromamba", "create", "-y", "-q", "-p", WEED.parents[1], "-c", "conda-forge", "seaweedfs"], check=True)
     made = Store(tmp_path_factory.mktemp("s3"))
     try:
         eventually(lambda: made("rcat", "admin:backups/ready", check=False).returncode == 0, 120, "SeaweedFS", every=1)

@@ -200,7 +200,7 @@ def test_a_server_with_a_later_epoch_stays_out_and_says_that_it_has_the_only_cop
 @pytest.mark.budget(400)
 @pytest.mark.parametrize("runtime", ["process", "ssh", pytest.param("docker", marks=pytest.mark.machine)])
 def test_the_doctor_restores_for_servers_of_the_launcher(tmp_path: pathlib.Path, request: pytest.FixtureRequest, kazoo: Any, runtime: str) -> None:
-    launcher, file = Launcher(tmp_path), tmp_path / "orders.yaml"
+    file = tmp_path / "orders.yaml"
     spec: dict[str, Any] = {"runtime": runtime, "tls": "auto", "supervise": False, "servers": 3, "ports": places.free_port()}
     data = {number: tmp_path / f"home/orders/{number}/data" for number in (1, 2)}
     if runtime == "ssh":
@@ -210,6 +210,8 @@ def test_the_doctor_restores_for_servers_of_the_launcher(tmp_path: pathlib.Path,
     elif runtime == "docker":
         spec["docker"] = {"image": request.getfixturevalue("module_engine").image}
     file.write_text(json.dumps(spec))
+    # The engine has set its variables by now.
+    launcher = Launcher(tmp_path)
     request.addfinalizer(lambda: launcher("down", "orders", "--purge"))
     launcher.do("up", file, "--detach")
     options = closed.application(launcher.do, tmp_path / "shop")
