@@ -61,6 +61,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
         options = application(do, tmp_path / "orders")
     do("tls", code=0 if tls == "auto" else 64)
     do("clean")
+    do("purged")
     require_closed(aviary.addresses(), options)
     copy = backup("--dir", tmp_path / "home")
 

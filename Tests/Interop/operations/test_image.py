@@ -558,7 +558,7 @@ def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project):
     assert json.loads(first.exec("aviary", "doctor", "--json")) == []
     first = up(5, dynamic)
     [found] = json.loads(first.exec("aviary", "doctor", "--json"))
-    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log()
+    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log
     assert "take reconfigEnabled out of ZOO_CFG_EXTRA" in found["remedy"]
     first = up(5, {})
     first.exec("aviary", "wait", "--for", "synced")

@@ -122,11 +122,15 @@ class Walk:
         entry = file[number]
         if self.hosts and self.random.random() < 0.7:
             entry["host"] = self.hosts.address(BAD_HOST)
-            return self.random.choice((self.meet_firewall, self.meet_stranger))(file, self.highest + 1)
+            return self.random.choice((self.meet_firewall, self.meet_stranger))(file, self.next_id(file))
         with socket.create_server(("127.0.0.1", places.free_port())) as other:
             is_typo = self.hosts or self.random.random() < 0.5
             entry |= {"host": "zk.invalid"} if is_typo else {"ports": {"client": other.getsockname()[1]}}
             assert not self.type("apply", self.write(file))
+
+    def next_id(self, file: dict[int, dict]) -> int:
+        """The id of a moved entry's new server. Entries without a server get theirs first."""
+        return self.highest + 1 + len(file.keys() - self.servers.keys())
 
     def meet_firewall(self, file: dict[int, dict], _: int) -> None:
         self.hosts.inside(BAD_HOST, "iptables", "-A", "INPUT", "-p", "tcp", "!", "--dport", "22", "--syn", "-j", "REJECT")
