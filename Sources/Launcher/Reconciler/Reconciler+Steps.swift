@@ -44,13 +44,13 @@ extension Reconciler {
     }
 
     private func restart(_ id: ServerID, _ view: EnsembleView) async throws -> Bool {
-        if areClientsMoving(view) { return false }
         let later = view.serversToAvoid(whileRestarting: id)
         if let failure = await session.steerClients(awayFrom: later) {
             let text = "the write to \(RollNote.path) has failed (\(failure))"
             settings.tell(.note("some clients may reconnect once more: \(text)"))
         }
-        let isSteered = view.server(id)?.steersClients == true
+        // A server that does not know the operator counts the launcher's connections too.
+        let isSteered = view.server(id).map { $0.steersClients && !$0.isOperatorUnknown } ?? false
         lastRestart = isSteered ? (clock.now, view.connectionCount) : nil
         return try await ask(about: id) { try await runtime.restart(id, view) }
     }
@@ -58,7 +58,7 @@ extension Reconciler {
     /// Whether clients of the last restart may still look for a server.
     ///
     /// With the next restart, servers would refuse them again, until their sessions expire.
-    private func areClientsMoving(_ view: EnsembleView) -> Bool {
+    func areClientsMoving(_ view: EnsembleView) -> Bool {
         guard let lastRestart, !ChangeMutant.rollOutrunsClients.isOn else { return false }
         return view.connectionCount < lastRestart.connections
             && clock.now - lastRestart.time < min(Reconciler.moveTimeout, settings.timeout / 2)

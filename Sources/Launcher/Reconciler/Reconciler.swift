@@ -104,6 +104,7 @@ package final class Reconciler {
             return .done(version: view.committed?.version ?? 0)
         case .blocked(let reason, let advice):
             throw try await refusal(ChangePlan.Obstacle(reason: reason, advice: advice))
+        case .step(.restart) where areClientsMoving(view): return .again(afterMilliseconds: 20)
         case .step(let step):
             if view.isChange(step), let obstacle = await obstacle(view, adapted) {
                 throw try await refusal(obstacle)
