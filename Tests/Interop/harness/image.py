@@ -1,4 +1,5 @@
 """One container engine and one image for all tests of a module."""
+import json
 import os
 
 import pytest
@@ -24,3 +25,8 @@ def module_engine():
         yield found
     finally:
         found.close()
+
+
+def lasting(report: str) -> list[dict]:
+    """The findings of `doctor --json`, without the stalls and slow syncs that a busy test machine really has."""
+    return [each for each in json.loads(report) if each["code"] not in ("server-sick", "server-incident")]

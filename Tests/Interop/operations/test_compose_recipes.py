@@ -10,6 +10,7 @@ from kazoo.client import KazooClient
 
 from harness import places
 from harness.engine import Engine
+from harness.image import lasting
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.machine, pytest.mark.budget(600)]
@@ -38,6 +39,10 @@ def shell(module_engine: Engine, tmp_path: pathlib.Path) -> Iterator[Shell]:
     module_engine("rmi", f"{image}:new")
 
 
+def require_silent_doctor(shell: Shell) -> None:
+    assert lasting(shell("docker compose exec zoo1 aviary doctor --json")) == []
+
+
 def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, request: pytest.FixtureRequest) -> None:
     manual = (places.ROOT / "Documentation/Guides/CONTAINER.md").read_text().split("## Grow, upgrade")[1]
     grow, shrink, upgrade, back_up, restore = re.findall(r"```text\n(.*?)```", manual, re.DOTALL)[:5]
@@ -45,6 +50,7 @@ def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, re
     text = (places.ROOT / "compose/growing.yaml").read_text()
     (tmp_path / "compose.yaml").write_text(re.sub(r":218(\d):2181", lambda found: f":{ports[int(found[1]) - 1]}:2181", text))
     shell("docker compose up -d --wait")
+    require_silent_doctor(shell)
     client = KazooClient(",".join(f"127.0.0.1:{port}" for port in ports[:3]))
     client.start(60)
     request.addfinalizer(client.stop)
@@ -55,6 +61,7 @@ def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, re
         client.retry(client.sync, "/")
         assert client.retry(client.get, "/zookeeper/config")[0].count(b"participant") == count
         assert client.retry(client.exists, "/lock")
+        require_silent_doctor(shell)
     assert shell("docker compose ps").count(":new") == 4
     client.create("/precious", b"kept")
     eventually(lambda: "created" in shell("docker compose exec backup aviary history /precious --data /backup"), 60, "the backup", 1)
@@ -69,6 +76,7 @@ def test_recipes_keep_data_and_sessions(shell: Shell, tmp_path: pathlib.Path, re
     assert "LEADING" not in shell("sleep 10; docker compose logs zoo1")
     for recipe in (restore, grow, back_up):
         shell(recipe)
+        require_silent_doctor(shell)
     client.start(60)
     assert client.get("/precious")[0] == b"kept" and not client.exists("/lock")
 

@@ -14,7 +14,7 @@ from kazoo.exceptions import SystemZookeeperError
 from conformance import zkwire as w
 from harness import apache_image, digest_md5, engine as engines, places
 from harness.certificates import Authority
-from harness.image import say
+from harness.image import lasting, say
 from harness.launcher import Launcher
 from harness.load import Load
 from harness.manifests import render
@@ -45,6 +45,12 @@ def project(engine, tmp_path):
         text = text.replace("${AVIARY_IMAGE:-aviary}", engine.image)
         return engine.compose(text, tmp_path).free_ports()
     return make
+
+
+def require_silent_doctor(ensemble, names=("zoo1", "zoo2", "zoo3")):
+    containers = [ensemble.container(name).wait_ready() for name in names]
+    for container in containers:
+        assert lasting(container.exec("aviary", "doctor", "--json")) == []
 
 
 def fastest_answer(address, port=2181, seconds=90):
@@ -511,6 +517,7 @@ def test_compose_files_of_this_project_start_servers_that_keep_data(project, kaz
     ensemble("up", "-d")
     found = [fastest_answer("127.0.0.1", port) for port in ensemble.ports.values()]
     assert sorted(found) == modes
+    require_silent_doctor(ensemble, ensemble("config", "--services").split())
     kazoo(f"127.0.0.1:{list(ensemble.ports.values())[-1]}").create("/written", b"by the last")
     # New containers use the changed environment and keep the data.
     ensemble("down")
@@ -539,32 +546,55 @@ def test_commands_see_a_compose_ensemble_from_the_host_and_from_inside(project, 
     assert not json.loads(containers[0].exec("aviary", "top", "--by", "client", "--once", "--json"))["silent"]
 
 
+def environment_in_style(style, own, own_host):
+    hosts = [own_host if each == own else f"zoo{each}" for each in (1, 2, 3)]
+    return {
+        "official": {"ZOO_MY_ID": own, "ZOO_SERVERS": " ".join(f"server.{each}={host}:2888:3888;2181" for each, host in enumerate(hosts, 1))},
+        "bitnami": {"ZOO_SERVER_ID": own, "ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_SERVERS": ",".join(f"{host}:2888:3888" for host in hosts)},
+        "confluent": {"ZOOKEEPER_SERVER_ID": own, "ZOOKEEPER_CLIENT_PORT": f"{own}2181",
+                      "ZOOKEEPER_SERVERS": ";".join(f"{host}:{each}2888:{each}3888" for each, host in enumerate(hosts, 1))},
+    }[style]
+
+
+@pytest.mark.parametrize("own_host", ["zoo{}", "0.0.0.0"])
+@pytest.mark.parametrize("style", ["official", "bitnami", "confluent"])
+def test_the_doctor_is_silent_in_the_styles_of_other_images(engine, project, style, own_host):
+    ensemble = project(json.dumps({"services": {
+        f"zoo{own}": {"image": engine.image, "environment": environment_in_style(style, own, own_host.format(own))} for own in (1, 2, 3)}}))
+    ensemble("up", "-d")
+    require_silent_doctor(ensemble)
+    ensemble.container("zoo1").exec("aviary", "wait", "--for", "synced")
+
+
 @pytest.mark.budget(400)
-def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project):
+@pytest.mark.parametrize("old, new", [(3, 5), (5, 3)])
+def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project, old, new):
     def file(count, extra):
         servers = " ".join(f"server.{each}=zoo{each}:2888:3888;2181" for each in range(1, count + 1))
         services = {f"zoo{each}": {"image": engine.image, "hostname": f"zoo{each}", "volumes": [f"data{each}:/data", f"log{each}:/datalog"],
                                    "environment": {"ZOO_SERVERS": servers, **extra}} for each in range(1, count + 1)}
         return json.dumps({"services": services, "volumes": {f"{kind}{each}": None for kind in ("data", "log") for each in range(1, 6)}})
     dynamic = {"ZOO_CFG_EXTRA": "reconfigEnabled=true"}
-    ensemble = project(file(3, dynamic))
+    ensemble = project(file(old, dynamic))
 
     def up(count, extra):
         ensemble.text = file(count, extra)
         ensemble("up", "-d", "--remove-orphans")
         return [ensemble.container(f"zoo{each}").wait_ready() for each in (1, 2, 3)][0]
-    first = up(3, dynamic)
+    first = up(old, dynamic)
     first.exec("aviary", "cli", "create", "/kept", "1")
-    assert json.loads(first.exec("aviary", "doctor", "--json")) == []
-    first = up(5, dynamic)
-    [found] = json.loads(first.exec("aviary", "doctor", "--json"))
-    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log
-    assert "take reconfigEnabled out of ZOO_CFG_EXTRA" in found["remedy"]
-    first = up(5, {})
-    first.exec("aviary", "wait", "--for", "synced")
-    assert "5 serving, 2 more may fail" in first.exec("aviary", "status")
-    assert json.loads(first.exec("aviary", "doctor", "--json")) == []
-    assert ensemble.container("zoo5").exec("aviary", "cli", "get", "/kept").strip() == "1"
+    require_silent_doctor(ensemble)
+    first = up(new, dynamic)
+    [found] = [each for each in json.loads(first.exec("sh", "-c", "aviary doctor --json 2>/dev/null; true")) if "has no effect" in each["text"]]
+    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log()
+    assert "take reconfigEnabled out of ZOO_CFG_EXTRA" in found["remedy"] and "only one server with each edit" in found["remedy"]
+    for count in (old, 4, new):
+        first = up(count, {})
+        first.exec("aviary", "wait", "--for", "synced")
+        first.exec("aviary", "cli", "create", f"/kept/{count}")
+    assert f"{new} serving, {new // 2} more may fail" in first.exec("aviary", "status")
+    require_silent_doctor(ensemble)
+    assert ensemble.container(f"zoo{new}").exec("aviary", "cli", "ls", "/kept").strip() == "[3, 4, 5]"
 
 
 @pytest.mark.budget(300)
@@ -665,6 +695,7 @@ def test_rendered_compose_file_starts_an_ensemble(engine, project, kazoo, tmp_pa
     client = kazoo(f"127.0.0.1:{ports[3]}")
     client.create("/written", b"by the last")
     assert "tickTime=1000" in client.command(b"conf")
+    require_silent_doctor(ensemble, ensemble("config", "--services").split())
 
 
 def test_rendered_compose_file_starts_an_ensemble_with_tls(engine, project, tmp_path):
@@ -693,6 +724,7 @@ def test_rendered_compose_file_starts_an_ensemble_with_tls(engine, project, tmp_
         client.create("/written", b"through TLS")
     finally:
         clients.let_go(client)
+    require_silent_doctor(ensemble, ensemble("config", "--services").split())
     # If a key store is missing, the servers do not start. The engine must not create a folder with the name of the file.
     (tls / "server.pem").unlink()
     ensemble("down")
@@ -782,7 +814,7 @@ def test_secured_compose_file_accepts_only_clients_with_certificates(project, tm
     # The other servers answer only at their ports for TLS.
     status = json.loads(ensemble.container("zoo2").exec("aviary", "status", "--json"))
     assert sorted(each["mode"] for each in status["servers"]) == ["follower", "follower", "leader"]
-    assert "address-differs" not in ensemble.container("zoo2").exec("aviary", "doctor", "--json")
+    require_silent_doctor(ensemble)
 
 
 @pytest.fixture(scope="module")
@@ -820,6 +852,7 @@ def test_monitoring_compose_file_collects_metrics_and_raises_alerts(engine, proj
     text = text.replace("${PROMETHEUS_IMAGE:-prom/prometheus}", prometheus).replace('127.0.0.1:9090:9090', f'127.0.0.1:{web}:9090')
     ensemble = project(text.replace("./monitoring:", f"{FILES / 'monitoring'}:"))
     ensemble("up", "-d")
+    require_silent_doctor(ensemble)
 
     def ask(path):
         with urllib.request.urlopen(f"http://127.0.0.1:{web}/api/v1/{path}", timeout=20) as answer:

@@ -30,8 +30,11 @@ package struct OutdatedList: Equatable, Sendable {
             "\(source) has no effect, and differs from the members. It lists: \(words(listed)). "
             + "The members are: \(words(members))"
         let setting = settings.all.first { $0.key == "reconfigEnabled" }?.source ?? "the settings"
+        // Majorities of two lists always overlap only if the lists differ by one server.
         cure =
-            "write the members into \(source). Or, to let your list count, take reconfigEnabled out of "
-            + "\(setting) for all servers, and type: docker compose up -d --remove-orphans"
+            "write the members into \(source), and run one container for each. To change the members "
+            + "by that list, also take reconfigEnabled out of \(setting). Then add or remove only one "
+            + "server with each edit, because a larger step can lose writes. After each edit, type "
+            + "'docker compose up -d --remove-orphans', and in a container 'aviary wait --for synced'"
     }
 }
