@@ -35,6 +35,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case cloneReplacesAbsent
     /// Servers with the data of different foundings elect and follow each other.
     case leftoverJoins
+    /// A joining server always replaces another one with its id.
+    case twinReplaces
     /// A leader announces the epoch from before its election, its followers the current one.
     case formerEpochTold
 

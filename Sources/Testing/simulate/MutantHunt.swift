@@ -45,7 +45,7 @@ struct MutantHunt {
                     if mutant.isOfDisasters {
                         return SimulationRun(.disasters, seed: seed).report().failure
                     }
-                    if [.cloneJoins, .cloneReplacesAbsent, .leftoverJoins].contains(mutant) {
+                    if mutant.isOfCopies {
                         return SimulationRun(.copies, seed: seed).report().failure
                     }
                     if mutant.isOfWholeServers { return EnsembleSimulation(seed: seed).run() }
@@ -75,6 +75,11 @@ struct MutantHunt {
                 true
             default: false
             }
+        }
+
+        /// Whether only two servers with one id, or the disk of another ensemble, can show the mutant.
+        fileprivate var isOfCopies: Bool {
+            [.cloneJoins, .cloneReplacesAbsent, .leftoverJoins, .twinReplaces].contains(self)
         }
 
         /// Whether only the holders of locks can show the mutant.

@@ -1,5 +1,6 @@
 // Two joining servers with one id. Neither is a member, so no list says which one is meant.
 
+import AviaryMutants
 import AviaryRecords
 
 extension QuorumPacket.Kind {
@@ -15,7 +16,7 @@ extension LearnerMaster {
     mutating func refusesTwin(_ server: ServerID, on link: LinkID, _ context: inout PeerContext)
         -> Bool
     {
-        guard context.member(server) == nil,
+        guard context.member(server) == nil, !Mutant.twinReplaces.isOn,
             let index = learners.firstIndex(where: { $0.server == server && $0.hasReplaced })
         else { return false }
         let since = learners[index].contestedSince ?? context.now

@@ -26,7 +26,8 @@ extension QuorumSimulation {
         servers[host].read(tree)
         servers[host].life += 1
         var peer = QuorumPeer(
-            settings: settings, membership: membership, history: history, seed: random.next())
+            settings: settings, membership: members(knownTo: servers[host]), history: history,
+            seed: random.next())
         network.listen(host: host, port: QuorumSimulation.electionPort, true)
         trace { "\(settings.myID) starts at \(history.lastLogged)" }
         peer.start(now: time(host))

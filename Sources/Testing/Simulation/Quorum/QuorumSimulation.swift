@@ -133,11 +133,12 @@ package final class QuorumSimulation {
         }
         if failure == nil, !isSettled, mustSettle { fail("not settled after healing: \(summary)") }
         if failure == nil, isSettled { checkEnd() }
+        if failure == nil, options.hasCopies, insiders.count == servers.count { joinTwins() }
         counts["echoed"] = echo.count
         return failure
     }
 
-    private func run(until end: Int64) {
+    func run(until end: Int64) {
         while failure == nil, let time = queue.nextTime, time <= end {
             guard let (time, event) = queue.popFirst() else { return }
             now = time
