@@ -15,6 +15,7 @@ from conformance import zkwire
 from harness import places
 from harness.hosts import Hosts
 from harness.launcher import Launcher, aviary  # noqa: F401  (a fixture)
+from harness.life.world import World
 from harness.ssh import write_spec
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(300)]
@@ -40,8 +41,9 @@ def serves(port: int, host: str = "127.0.0.1") -> bool:
 
 
 @contextlib.contextmanager
-def firewall(ports: list[int], *more: str, run: Callable = lambda *words: subprocess.run(words, check=True)) -> Iterator[None]:
-    rule = "INPUT", "-p", "tcp", "-m", "multiport", "--dports", ",".join(map(str, ports)), *more, "-j", "REJECT", "--reject-with", "tcp-reset"
+def firewall(ports: list[int], *more: str, chain: str = "INPUT",
+             run: Callable = lambda *words: subprocess.run(words, check=True)) -> Iterator[None]:
+    rule = chain, "-p", "tcp", "-m", "multiport", "--dports", ",".join(map(str, ports)), *more, "-j", "REJECT", "--reject-with", "tcp-reset"
     run("iptables", "-A", *rule)
     try:
         yield
@@ -121,6 +123,34 @@ def test_a_launcher_without_access_to_a_client_port_stops_nothing(machines: Host
     with firewall([2181], "-s", f"{machines.network}.254", run=lambda *words: machines.inside(2, *words)):
         code, _, err = Launcher(tmp_path)("apply", write_spec(machines, path, (1, 2, 3), "tickTime: 500, maxClientCnxns: 70"))
     assert code == 0 and "cannot check that clients can work at server 2" in err, err
+
+
+@pytest.mark.budget(600)
+@pytest.mark.parametrize("runtime", ["process", "ssh", pytest.param("docker", marks=pytest.mark.machine)])
+def test_changes_that_shut_clients_out_go_back_with_tls(runtime: str, request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> None:
+    hosts = request.getfixturevalue("launcher") and request.getfixturevalue("machines") if runtime == "ssh" else None
+    world = World(0, runtime, tmp_path, hosts, request.getfixturevalue("module_engine").image if runtime == "docker" else None)
+    world.spec["tls"] = "auto"
+
+    def fails(edit: dict, result: str) -> None:
+        world.file.write_text(json.dumps(world.spec | edit))
+        # This option skips the check of new ports before the first step.
+        code, _, err = world.type("apply", world.file, "--accept-outage", "--timeout", 30)
+        assert code == 1 and result in err, err
+        world.write_spec()
+        world.follow_advice(err)
+        world.check()
+    try:
+        world.begin()
+        fails({"config": world.spec["config"] | {"jute.maxbuffer": 4}}, "runs again with its old settings")
+        blocked = places.free_port()
+        servers = world.spec["servers"] if hosts else [{"id": number} for number in (1, 2, 3)]
+        new = {"id": 4, "ports": {"client": blocked}} | ({"host": hosts.address(4)} if hosts else {})
+        with firewall([blocked], chain="OUTPUT"):
+            fails({"servers": [servers[0] | {"ports": {"client": blocked}}, *servers[1:]]}, "It serves at its old address again")
+            fails({"servers": [*servers, new]}, "It is stopped")
+    finally:
+        world.end()
 
 
 class Fleet:
