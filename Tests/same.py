@@ -14,6 +14,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 SHOWN = 10
+KINDS = ("--peers", "--ensemble", "--planned", "--sickness", "--locks", "--moves")
 
 
 def built(commit: str) -> pathlib.Path:
@@ -30,7 +31,7 @@ def digests(program: pathlib.Path, seeds: int) -> list[str]:
     """A line for each run: its kind, its seed, and the checksum of what the servers did."""
     jobs = os.cpu_count() or 1
     share = -(-seeds // jobs)
-    running = [subprocess.Popen([program, "--digests", "--first", str(1 + job * share), "--seeds", str(min(share, seeds - job * share))],
+    running = [subprocess.Popen([program, *KINDS, "--digests", "--first", str(1 + job * share), "--seeds", str(min(share, seeds - job * share))],
                                 stdout=subprocess.PIPE, text=True) for job in range(jobs) if job * share < seeds]
     printed = [job.communicate()[0] for job in running]
     if any(job.returncode for job in running):
