@@ -338,8 +338,9 @@ let package = Package(
                 "Certificates", "Configuration", "ConsoleAccess", "ContainerImage", "DataHistory",
                 "EnsembleDoctor", "EnsemblePlan", "EnsembleRecovery", "Ensembles", "Faults",
                 "Formats", "GuardedCommands", "InteractiveShell", "Kubernetes", "Manifests",
-                "Messages", "Reconciler", "Runtimes", "ServerCore", "ServerDriver", "ServerHosts",
-                "ServerProbes", "SpecImport", "Specs", "Storage", "Supervision", "SystemCalls",
+                "Messages", "Quorum", "Reconciler", "Runtimes", "ServerCore", "ServerDriver",
+                "ServerHosts", "ServerProbes", "SpecImport", "Specs", "Storage", "Supervision",
+                "SystemCalls",
                 "Takeover", "TreeFiles",
             ]),
         // `make` sets these variables. Other builds do not know their commit.
@@ -364,10 +365,11 @@ let package = Package(
         module(
             "Testing/Fuzzing",
             [
-                "AviaryJute", "AviaryRecords", "Configuration", "Quorum", "ServerCore",
-                "Simulation", "Specs", "Storage", "YAML",
+                "AviaryJute", "AviaryRecords", "Certificates", "Configuration", "NIOSSL", "Quorum",
+                "ServerCore", "Simulation", "Specs", "Storage", "YAML",
             ]),
-        program("Testing/simulate", ["AviaryMutants", "Simulation", "Storage", "SystemCalls"]),
+        program(
+            "Testing/simulate", ["AviaryMutants", "Quorum", "Simulation", "Storage", "SystemCalls"]),
         program("Testing/fuzz", ["Fuzzing", "SystemCalls"]),
 
         // MARK: Tests, in the same groups

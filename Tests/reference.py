@@ -194,8 +194,12 @@ def chart() -> Iterator[str]:
         yield table(["value", "default", "meaning"], value_rows(text))
 
 
+def failover() -> Iterator[str]:
+    yield subprocess.check_output([places.aviary_binary(), "schema", "--failover"], text=True).strip()
+
+
 PARTS: dict[str, Callable[[], Iterator[str]]] = {
-    "COMMANDS.md": commands, "SPEC.md": spec, "ZOO-CFG.md": keys, "METRICS.md": metrics, "CHART.md": chart}
+    "COMMANDS.md": commands, "SPEC.md": spec, "ZOO-CFG.md": keys, "METRICS.md": metrics, "CHART.md": chart, "FAILOVER.md": failover}
 FILES: dict[str, Callable[[], str]] = {
     "helm/aviary/live-keys.json": live_keys, "conf/ensemble.schema.json": lambda: subprocess.check_output([places.aviary_binary(), "schema"], text=True)}
 

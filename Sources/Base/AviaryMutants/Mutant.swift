@@ -156,30 +156,14 @@ package enum Mutant: String, CaseIterable, Sendable {
     // MARK: Sick servers
     /// A follower takes an outage of its own link for a habit of the leader.
     case ownSilenceLearned
-    /// A leader that has just failed is a candidate at once.
-    case failedLeaderStands
-    /// A server is a candidate although it hears no majority.
-    case isolatedServerStands
-    /// Followers stay with a leader whose links have become slow.
-    case slowLeaderStays
     /// Followers leave a slow leader although their own links are as slow.
     case slowNetworkElects
-    /// A server holds its clients although it cannot join the leader of the others.
-    case cutOffServerHolds
     /// A former leader gets a snapshot, because it has logged writes that no other server has.
     case formerLeaderReloads
     /// While one voter is cut off, another one leaves the leader for a late heartbeat.
     case lateHeartbeatElects
-    /// A leader whose disk hangs steps down, although its followers commit without it.
-    case hungLeaderStepsDown
     /// A hand-over waits until the successor has acknowledged every proposal.
     case handOverAwaitsAll
-    /// A leader with a slow disk hands over by a reconfig, which waits for that disk.
-    case handOverAwaitsDisk
-    /// A follower stays with a leader that reports that it hears nothing of it.
-    case unheardFollowerStays
-    /// After an outage, a server waits until TCP repeats the vote of the new leader.
-    case stuckLinkKept
     /// A server keeps a tree that differs from the majority's.
     case wrongTreeKept
     /// A server gives up its tree because one other server has a different one.

@@ -58,6 +58,8 @@ struct PeerContext {
     var health = Health()
     /// What has happened since this server last served.
     var outage = Outage()
+    /// Set only in scenarios and simulations.
+    var trial: RuleTrial?
 
     /// The founding on disk; see PeerContext+Founding.swift.
     var founding: Founding?
@@ -140,9 +142,9 @@ struct PeerContext {
     }
 
     /// The limit for discovery and for synchronization, each, in milliseconds.
-    var initTime: Int64 { settings.tickTime * settings.initLimit }
+    var initTime: Int64 { times.initLimit }
     /// The silence, in milliseconds, after which a peer counts as lost.
-    var syncTime: Int64 { settings.tickTime * settings.syncLimit }
+    var syncTime: Int64 { times.syncLimit }
 
     /// Returns whether `servers` are a quorum of the configuration in force and of a proposed one.
     func isQuorum(_ servers: some Collection<ServerID>) -> Bool {

@@ -28,7 +28,7 @@ extension QuorumPeer {
     ///
     /// A call that comes too early is harmless.
     package mutating func hitDeadline(now: Int64) {
-        if let due = nextDeadline, now - due > settings.tickTime / 2 {
+        if let due = nextDeadline, now - due > context.times.ownPause {
             overslept(now - due, now: now)
         }
         context.now = now
@@ -148,7 +148,7 @@ extension QuorumPeer {
         context.now = now
         context.outage.mustLead = true
         context.restoredAt = history.lastLogged
-        leader?.end("the database was replaced")
+        leader?.end(.databaseReplaced)
         context.history.reload(history)
         settle()
     }

@@ -1,4 +1,3 @@
-import AviaryMutants
 package import AviaryRecords
 
 // Calls from the replica while it serves clients.
@@ -46,7 +45,7 @@ extension QuorumPeer {
     }
 
     /// Gives up leadership, even with a quorum of followers; the next leader begins a new epoch.
-    package mutating func endLeadership(_ reason: String, now: Int64) {
+    package mutating func endLeadership(_ reason: EndReason, now: Int64) {
         context.now = now
         leader?.end(reason)
         settle()
@@ -55,9 +54,9 @@ extension QuorumPeer {
     /// Steps down if this server leads without its disk, because a change of members must write files.
     package mutating func requireDisk(now: Int64) {
         guard let since = leader?.lag.since, now - since > context.syncTime,
-            !context.isQuorum([settings.myID])
+            !context.isQuorum([settings.myID]), context.fires(.leaderNeedsDisk)
         else { return }
-        endLeadership("its disk hangs, and a change of members needs it", now: now)
+        endLeadership(.changeNeedsDisk, now: now)
     }
 
     /// Tells the other servers that this one begins or ends long work, and may be silent meanwhile.
@@ -71,7 +70,10 @@ extension QuorumPeer {
     ///
     /// The leader deletes those in one step, before it could announce that work.
     package mutating func allowTime(forEphemerals count: Int) {
-        leader?.signs.slack = min(2000, Int64(count / 10_000 * 100))
+        let slack = FailoverTimes.slack(ephemerals: count)
+        if leader != nil, slack == 0 || context.fires(.manyEphemerals) {
+            leader?.signs.slack = slack
+        }
     }
 
     /// Returns whether enough voters of `membership` follow this leader for the change to take
@@ -91,7 +93,7 @@ extension QuorumPeer {
         context.now = now
         guard leader?.canSucceed(server, context) ?? false else { return false }
         if keepsMembers, leader?.signs.haveBegun == true, context.health.disk.isSlow(now: now),
-            !Mutant.handOverAwaitsDisk.isOn
+            context.fires(.slowDiskHandOver)
         {
             leader?.resign(for: server, &context)
             settle()

@@ -107,6 +107,25 @@ package struct QuorumPeer {
         }
         if activity == .electing, election.mayBegin { begin() }
         if activity == .electing { takeDecision() }
+        assertExclusiveStates()
+    }
+
+    /// It is `mutating` for the same reason as `nextDeadline`.
+    private mutating func assertExclusiveStates() {
+        assert(leader == nil || learner == nil, "a server leads and follows")
+        assert((activity == .serving) == (leader != nil || learner != nil), "a role has no machine")
+        assert(leader?.hasEnded != true && learner?.hasEnded != true, "an ended role stays")
+        assert(
+            activity == .serving || context.role == .looking, "clients are served without a role")
+        assert(activity == .serving || !joinWatch.isActive, "a server joins without a role")
+        assert(activity != .electing || election.state == .looking, "an election has a leader")
+        assert(activity != .serving || election.state != .looking, "a server with a role votes")
+        assert(
+            leader?.signs.haveBegun != true || leader?.isEstablished == true,
+            "a winner sends heartbeats before it has a majority")
+        assert(
+            context.role == .looking || context.outage.cutOffAt == nil,
+            "a server serves while it is cut off")
     }
 
     /// Leaves a role and begins a new election.
@@ -144,7 +163,9 @@ package struct QuorumPeer {
         } else {
             look()
             // A host that is gone does not answer, so the election must not wait for its vote.
-            if let lost = parting.lost { election.cannotReach(lost, context) }
+            if let lost = parting.lost, context.fires(.lostLeaderSkipped) {
+                election.cannotReach(lost, context)
+            }
         }
     }
 
@@ -157,9 +178,9 @@ package struct QuorumPeer {
 
     private mutating func noteEnd() {
         if case .ended(let reason) = leader?.phase {
-            context.warn("No longer leading: \(reason)")
+            context.warn("No longer leading: \(reason.text)")
         } else if let learner, case .ended(let reason) = learner.phase {
-            context.warn("No longer following server \(learner.leader): \(reason)")
+            context.warn("No longer following server \(learner.leader): \(reason.text)")
         }
     }
 

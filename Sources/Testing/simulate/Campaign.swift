@@ -1,3 +1,4 @@
+import Quorum
 import Simulation
 import SystemCalls
 
@@ -12,6 +13,10 @@ struct Campaign {
     var seedCount: UInt64?
     var seconds: Int64
     var jobs: Int
+    var limits = RunLimits()
+
+    /// In so many runs of `--sickness`, each rule of failover must fire.
+    private static let seedsForAllRules = 1000
 
     static var coreCount: Int { OwnMachine.coreCount }
 
@@ -23,6 +28,7 @@ struct Campaign {
         let start = clock.now
         var passed: Double { (clock.now - start) / .seconds(1) }
         var (seeds, failures, microseconds) = (0, 0, 0 as Int64)
+        var fired: [FailoverRule: Int] = [:]
         var nextNews = 60.0
         var running = (0..<jobs).map { begin(job: $0, at: first + UInt64($0), passed) }
         while !running.isEmpty {
@@ -34,6 +40,7 @@ struct Campaign {
                         tell(reason)
                         failures += 1
                     case .ended(let elapsed): microseconds += elapsed
+                    case .fired(let rule): fired[rule, default: 0] += 1
                     }
                 }
                 guard let ending = job.ending else { continue }
@@ -56,12 +63,24 @@ struct Campaign {
             tell("\(seeds) of \(seedCount) seeds were run")
             failures += 1
         }
+        if kinds.contains(.sickness) { failures += report(fired, in: seeds) }
         let hours = Double(microseconds) / 3_600_000_000
         tell(
             "\(seeds) seeds from \(first) in \(Int(passed)) s with \(jobs) jobs,"
                 + " \(failures) failures; \(tenths(hours)) simulated hours,"
                 + " \(tenths(hours * 3600 / passed)) per hour")
         return failures == 0
+    }
+
+    /// Prints in how many runs each rule has fired, and returns the number of those that are overdue.
+    private func report(_ fired: [FailoverRule: Int], in seeds: Int) -> Int {
+        let rules = FailoverRule.allCases.filter { !limits.absentRules.contains($0) }
+        tell(
+            "runs with each rule: "
+                + rules.map { "\($0) \(fired[$0] ?? 0)" }.joined(separator: ", "))
+        let idle = rules.filter { fired[$0] == nil && seeds >= Campaign.seedsForAllRules }
+        for rule in idle { tell("the rule \(rule) has never fired") }
+        return idle.count
     }
 
     /// Prints a line at once, also if the output is a file.
@@ -73,6 +92,7 @@ struct Campaign {
     /// Starts a job at a seed.
     private func begin(job: Int, at seed: UInt64, _ passed: Double) -> CampaignJob {
         var words = kinds.map { "--\($0)" } + ["--step", "\(jobs)", "--first", "\(seed)"]
+        words += ["--limits", limits.description]
         if let seedCount {
             // The number of seeds that remain for this job.
             let end = first + seedCount
@@ -95,7 +115,7 @@ extension Campaign {
     func printDigests() {
         for seed in first..<first + (seedCount ?? 100) {
             for kind in kinds {
-                let digest = SimulationRun(kind, seed: seed).report().digest
+                let digest = SimulationRun(kind, seed: seed, limits: limits).report().digest
                 print("\(kind) \(seed) \(String(digest, radix: 16))")
             }
             OwnProcess.flushOutput()

@@ -1,3 +1,4 @@
+import Quorum
 import Simulation
 import SystemCalls
 
@@ -10,6 +11,7 @@ final class CampaignJob {
         case began(SimulationRun.Kind, seed: UInt64)
         case failed(String)
         case ended(elapsed: Int64)
+        case fired(FailoverRule)
 
         /// The report as a line of text.
         var line: String {
@@ -17,6 +19,7 @@ final class CampaignJob {
             case .began(let kind, let seed): "\(kind.rawValue) \(seed)"
             case .failed(let reason):
                 "failed \(reason.split(separator: "\n").joined(separator: " "))"
+            case .fired(let rule): "fired \(rule)"
             case .ended(let elapsed): "elapsed \(elapsed)"
             }
         }
@@ -26,6 +29,9 @@ final class CampaignJob {
             let rest = line[line.index(after: blank)...]
             switch line[..<blank] {
             case "failed": self = .failed(String(rest))
+            case "fired":
+                guard let rule = FailoverRule(rawValue: String(rest)) else { return nil }
+                self = .fired(rule)
             case "elapsed":
                 guard let elapsed = Int64(rest) else { return nil }
                 self = .ended(elapsed: elapsed)
@@ -97,7 +103,7 @@ final class CampaignJob {
             switch word {
             case .began(let kind, let seed): last = (kind, seed)
             case .failed: hasFailures = true
-            case .ended, nil: break
+            case .ended, .fired, nil: break
             }
             return word
         }
@@ -117,11 +123,12 @@ extension Campaign {
         while seedCount.map({ seed < first + $0 * step }) ?? (ContinuousClock.now < end) {
             for kind in kinds {
                 say(.began(kind, seed: seed))
-                let report = SimulationRun(kind, seed: seed).report()
+                let report = SimulationRun(kind, seed: seed, limits: limits).report()
                 if let failure = report.failure {
                     say(.failed(failure))
                     isWell = false
                 }
+                for rule in report.rules where kind == .sickness { say(.fired(rule)) }
                 say(.ended(elapsed: report.elapsed))
             }
             seed += step

@@ -98,11 +98,11 @@ struct MutantHunt {
         /// Whether only partial faults can show the mutant.
         fileprivate var isOfSickness: Bool {
             [
-                .rejoinSendsEarly, .ownSilenceLearned, .failedLeaderStands, .isolatedServerStands,
-                .slowLeaderStays, .slowNetworkElects, .cutOffServerHolds, .formerLeaderReloads,
+                .rejoinSendsEarly, .ownSilenceLearned,
+                .slowNetworkElects, .formerLeaderReloads,
                 .lateHeartbeatElects,
-                .hungLeaderStepsDown, .handOverAwaitsAll, .handOverAwaitsDisk,
-                .unheardFollowerStays, .stuckLinkKept, .wrongTreeKept, .minorityTreeBelieved,
+                .handOverAwaitsAll,
+                .wrongTreeKept, .minorityTreeBelieved,
             ].contains(self)
         }
 

@@ -6,7 +6,7 @@ import SystemCalls
 @main
 struct Simulate {
     private static let usage = """
-        usage: simulate [KIND] [--first N] [--seconds S | --seeds N] [--jobs N]
+        usage: simulate [KIND] [--first N] [--seconds S | --seeds N] [--jobs N] [--limits TEXT]
                simulate [KIND] --seed N [--trace | --shrink] [--limits TEXT]
                simulate [--first N] --mutant NAME [SEEDS]
                simulate [--first N] [--seeds N] --power-losses
@@ -19,7 +19,6 @@ struct Simulate {
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
     private var seed: UInt64?
-    private var limits = RunLimits()
     private var isTraced = false
     private var isShrunk = false
     private var wantsPowerLosses = false
@@ -96,7 +95,7 @@ struct Simulate {
         case "--mutant": mutant = (value, 400)
         case "--limits":
             guard let limits = RunLimits(value) else { return false }
-            self.limits = limits
+            campaign.limits = limits
         default:
             guard let number = UInt32(value) else { return false }
             switch option {
@@ -132,7 +131,7 @@ struct Simulate {
         guard let seed else { return campaign.run() ? 0 : 1 }
         var isWell = true
         for kind in campaign.kinds {
-            let run = SimulationRun(kind, seed: seed, limits: limits)
+            let run = SimulationRun(kind, seed: seed, limits: campaign.limits)
             isWell = (isShrunk ? shrink(run) : tell(run)) && isWell
         }
         return isWell ? 0 : 1

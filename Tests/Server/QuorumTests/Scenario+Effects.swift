@@ -24,7 +24,7 @@ extension Scenario {
         case .electionClose(let link):
             network.close(end(host, link))
         case .quorumListen(let isOn):
-            if isOn, !servers[host].isListening { note(host, "is elected") }
+            if isOn, !servers[host].isListening { headline(host, "is elected") }
             servers[host].isListening = isOn
         case .observersListen(let isOn):
             if isOn { note(host, "listens for observers") }
@@ -144,14 +144,16 @@ extension Scenario {
     private func performOnReplica(_ effect: QuorumEffect, _ host: Int) {
         switch effect {
         case .deliver(let proposal):
-            note(host, "delivers \(proposal.zxid.told)")
+            (servers[host].isListening ? headline : note)(host, "delivers \(proposal.zxid.told)")
             servers[host].tree.apply(proposal)
-        case .roleChanged(let role): note(host, role.told)
+        case .roleChanged(let role):
+            (role == .looking ? note : headline)(host, role.told)
+            tellClient(role, host)
         case .membershipProposed(let membership): keep(membership, inForce: false, host)
         case .membershipCommitted(let membership): keep(membership, inForce: true, host)
         case .forwarded(_, let request): propose(request.body, host)
         case .note(let text, let isWarning):
-            if isWarning { note(host, "says: \(text)") }
+            if isWarning { headline(host, "says: \(text)") }
         default: note(host, "\(effect)")
         }
     }

@@ -26,6 +26,9 @@ extension Scenario {
             case .election:
                 servers[host].peer?.electionReceived(end.link, bytes.rawSpan, now: now)
             case .quorum, .observers:
+                if case .served = servers[host].client {
+                    servers[host].client = .served(heardAt: now)
+                }
                 servers[host].peer?.quorumReceived(end.link, bytes.rawSpan, now: now)
             }
         case .closed(let end, let port):

@@ -51,7 +51,8 @@ extension Scenario {
         guard servers.indices.contains(host), let members = servers[host].peer?.membership else {
             throw verb.mistake("server \(host + 1) is down")
         }
-        guard servers[host].peer?.handOver(to: successor, now: now) ?? false else {
+        guard servers[host].peer?.handOver(to: successor, keepsMembers: true, now: now) ?? false
+        else {
             return note(host, "refuses: \(successor) could not lead")
         }
         propose(members, host)

@@ -41,6 +41,7 @@ final class Scenario {
         var logReadings: [LinkID: (after: Zxid, through: Zxid)] = [:]
         /// The kind of packet before which the server crashes.
         var fatalPacket: String?
+        var client = Client.absent
     }
 
     /// The time that passes with each verb, in milliseconds: enough to dial again, too little for a
@@ -66,7 +67,12 @@ final class Scenario {
     /// How many observers may synchronize at the same time.
     private(set) var roomForObservers = 10
     var network = ScenarioNetwork()
-    private(set) var now: Int64 = 0
+    var now: Int64 { network.now }
+    /// Set in a scenario of failover, which has default settings, clients, and a brief output with times.
+    private(set) var sessionTimeout: Int64?
+    /// The time from which that output counts.
+    var paragraphStart: Int64 = 0
+    var trial = RuleTrial()
     /// Whether votes are shown too.
     private(set) var showsVotes = false
     private var lines: [String] = []
@@ -93,6 +99,16 @@ final class Scenario {
         case "release": network.release(try host(verb, 0), try host(verb, 1))
         case "stall": for host in try hosts(verb) { network.hold(host, host) }
         case "resume": for host in try hosts(verb) { network.release(host, host) }
+        case "failover":
+            sessionTimeout = Int64(try verb.number(0))
+            for host in servers.indices { servers[host].leaderTimeout = 400 }
+        case "delay": try delay(verb)
+        case "lose", "cut": try lose(verb)
+        case "mend": network.mend()
+        case "busy":
+            let host = try host(verb, 0)
+            servers[host].peer?.announce(isBusy: true, now: now)
+            drive(host)
         case "show": showsVotes = true
         case "hide": showsVotes = false
         case "timeout": try limitSilence(verb)
@@ -102,16 +118,24 @@ final class Scenario {
             let (host, count) = (try host(verb, 0), try verb.number(1))
             servers[host].peer?.allowTime(forEphemerals: count)
         case "wait": pass(Int64(try verb.number(0)))
-        case "status": for host in servers.indices { note(host, state(of: host)) }
+        case "status": for host in servers.indices { headline(host, state(of: host)) }
         default: throw verb.mistake("there is no such verb")
         }
-        pass(Scenario.breath)
+        pass(sessionTimeout == nil ? Scenario.breath : 0)
         return lines
     }
 
-    func note(_ host: Int, _ text: String) { lines.append("\(host + 1) \(text)") }
+    func note(_ host: Int, _ text: String) {
+        if sessionTimeout == nil { headline(host, text) }
+    }
 
-    private func host(_ verb: ScenarioVerb, _ place: Int) throws(ScenarioMistake) -> Int {
+    /// Adds a line that the brief output has too.
+    func headline(_ host: Int, _ text: String) {
+        lines.append(
+            (sessionTimeout == nil ? "" : "\(now - paragraphStart) ms: ") + "\(host + 1) \(text)")
+    }
+
+    func host(_ verb: ScenarioVerb, _ place: Int) throws(ScenarioMistake) -> Int {
         let number = try verb.number(place)
         guard servers.indices.contains(number - 1) else {
             throw verb.mistake("there is no server \(number)")
@@ -211,11 +235,13 @@ final class Scenario {
         settings.ensemble = servers[host].ensemble
         settings.mayBegin = servers[host].mayBegin
         settings.leaderTimeout = servers[host].leaderTimeout
+        if sessionTimeout != nil { (settings.tickTime, settings.logsSessionMoves) = (2000, true) }
         let (tree, history) = servers[host].disk.recover(
             recentMax: Scenario.committedLogCountMax)
         var peer = QuorumPeer(
             settings: settings, membership: servers[host].membership,
             lastSeen: servers[host].proposed, history: history, seed: 1)
+        peer.takePart(in: trial)
         peer.start(now: now)
         servers[host].tree = tree
         servers[host].life += 1
@@ -243,6 +269,7 @@ final class Scenario {
         servers[host].isSyncing = false
         servers[host].logReadings = [:]
         servers[host].fatalPacket = nil
+        servers[host].client = .absent
         servers[host].disk.crash(kept: 0)
         note(host, "crashes")
         network.closeAll(of: host)
@@ -285,8 +312,9 @@ final class Scenario {
     // MARK: Time
 
     private var earliestDeadline: Int64? {
-        servers.indices.filter { !network.frozen.contains($0) }
-            .compactMap { servers[$0].peer?.nextDeadline }.min()
+        let awake = servers.indices.filter { !network.frozen.contains($0) }
+        let deadlines = awake.flatMap { [servers[$0].peer?.nextDeadline, release(at: $0)?.time] }
+        return (deadlines + [network.nextDue]).compactMap(\.self).min()
     }
 
     /// Lets time pass: all messages arrive, and all deadlines are met.
@@ -295,16 +323,17 @@ final class Scenario {
         settle()
         var wakes = 0
         while let next = earliestDeadline, next <= end {
-            now = max(now, next)
+            network.now = max(now, next)
             wakes += 1
             precondition(wakes < 10_000, "a peer wants to be woken at \(next) again and again")
             for host in servers.indices where !network.frozen.contains(host) {
                 servers[host].peer?.hitDeadline(now: now)
                 drive(host)
+                releaseClientIfDue(host)
             }
             settle()
         }
-        now = end
+        network.now = end
     }
 
     private func state(of host: Int) -> String {

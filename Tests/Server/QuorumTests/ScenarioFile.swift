@@ -1,4 +1,5 @@
 import Foundation
+import Quorum
 
 /// A file in Scenarios/: paragraphs of verbs, each followed by a line of dashes and the resulting
 /// events.
@@ -20,14 +21,18 @@ struct ScenarioFile: CustomStringConvertible, Sendable {
     }
 
     /// Performs the verbs, and returns the text with the present events after each paragraph.
-    static func perform(_ text: String) throws(ScenarioMistake) -> String {
+    static func perform(_ text: String, _ trial: RuleTrial = RuleTrial()) throws(ScenarioMistake)
+        -> String
+    {
         let scenario = Scenario()
+        scenario.trial = trial
         var paragraphs: [String] = []
         for paragraph in text.components(separatedBy: "\n\n") {
             var lines = paragraph.components(separatedBy: "\n").filter { !$0.isEmpty }
             lines = Array(lines.prefix { $0 != separator })
             let verbs = lines.filter { !$0.hasPrefix("#") }
             if !verbs.isEmpty { lines.append(separator) }
+            scenario.paragraphStart = scenario.now
             for verb in verbs { lines += try scenario.perform(ScenarioVerb(verb)) }
             paragraphs.append(lines.joined(separator: "\n"))
         }

@@ -88,7 +88,7 @@ private func hasFailed(_ server: Int64, _ events: [ElectionMesh.Event]) -> Bool 
         _ = context.effects.take()
         mesh.closed(dial.link, &context)
         // A server that hangs up without a message is not dialed again at once.
-        context.now += ElectionMesh.redialDelay.upperBound
+        context.now += FailoverTimes.electionRedial.upperBound
     }
     for place in ["near2:100", "way2:100", "near2:100"] {
         var learner = Learner(leader: ServerID(2), isObserver: false, context)

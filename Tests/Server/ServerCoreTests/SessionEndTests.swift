@@ -78,7 +78,7 @@ struct SessionEndTests {
         let second = try server.connection()
         take(first.session, second)
         server.replica.peer?.endLeadership(
-            "the test ends it", now: server.now.monotonicMilliseconds)
+            .noZxidLeft, now: server.now.monotonicMilliseconds)
         server.replica.settle()
         server.perform()
         #expect(second.isClosed)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Configuration
 import Formats
+import Quorum
 import Specs
 
 /// The subcommand `aviary schema`.
@@ -11,5 +12,12 @@ struct SchemaCommand: ParsableCommand {
     @Flag(name: .long, help: "Print the keys of zoo.cfg instead, as JSON.")
     var keys = false
 
-    func run() { print(keys ? KnownKeys.json.text + "\n" : EnsembleSchema.json, terminator: "") }
+    /// For `make manual`.
+    @Flag(name: .long, help: .hidden)
+    var failover = false
+
+    func run() {
+        if failover { return print(FailoverRule.table) }
+        print(keys ? KnownKeys.json.text + "\n" : EnsembleSchema.json, terminator: "")
+    }
 }

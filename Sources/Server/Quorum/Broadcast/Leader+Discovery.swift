@@ -41,12 +41,12 @@ extension Leader {
     /// Other voters may follow it, so waiting for the whole `initLimit` would be useless.
     mutating func voterLooks(wantsBetter: Bool, _ context: inout PeerContext) {
         if wantsBetter, !isEstablished, outvotedDeadline == nil {
-            outvotedDeadline = context.now + context.settings.tickTime
+            outvotedDeadline = context.now + context.times.outvoted
         }
         guard case .discovering = phase, let patience = context.settings.epochPatience,
             context.now - (phaseDeadline - context.initTime) >= patience
         else { return }
-        end("no quorum has joined, and voters have started a new election")
+        end(.newElection)
     }
 
     /// Warns, once per server and leadership, about a learner that is refused because it knows a
@@ -79,7 +79,7 @@ extension Leader {
             context.isQuorum(epochVoters)
         else { return }
         guard epoch > context.history.acceptedEpoch else {
-            end("no higher epoch number is left")
+            end(.noEpochLeft)
             return
         }
         context.history.accept(epoch)

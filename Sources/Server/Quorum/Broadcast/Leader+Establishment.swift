@@ -43,7 +43,7 @@ extension Leader {
         guard context.committed.isVoter(context.settings.myID),
             context.quorumEndpoints(of: context.settings.myID) == place
         else {
-            end("under the new configuration this server cannot lead from this address")
+            end(.ownAddressChanged)
             return
         }
         context.change(to: .leading(epoch))

@@ -7,9 +7,6 @@ import AviaryRecords
 
 /// A planned change of the leader, with the commit of a configuration change.
 struct HandOver: Equatable {
-    /// The longest time that commits wait for the successor, in milliseconds.
-    static let patience: Int64 = 500
-
     var successor: ServerID
     /// The zxid of the configuration change.
     var zxid: Zxid
@@ -35,7 +32,8 @@ extension Leader {
     /// Plans the hand-over to `server` with the next proposal, which must change the configuration.
     mutating func handOver(to server: ServerID, _ context: PeerContext) {
         handOver = HandOver(
-            successor: server, zxid: nextZxid, deadline: context.now + HandOver.patience)
+            successor: server, zxid: nextZxid,
+            deadline: context.has(.handOverTimeout) ? context.now + FailoverTimes.handOver : .max)
     }
 
     /// Hands over at once, without a transaction, and so without this server's disk.
@@ -47,7 +45,7 @@ extension Leader {
                 learner.link, QuorumPacket(.resignation, zxid: lastProposed, data: data))
         }
         succession = Succession(leader: server, zxid: lastProposed)
-        end("server \(server) takes over without a reconfig, because the disk here is slow")
+        end(.resigned(server: server))
     }
 
     /// Limits a commit up to `zxid` while a hand-over waits for the successor.
@@ -79,7 +77,9 @@ extension Leader {
 
     /// Gives up a hand-over whose time has run out.
     mutating func giveUpHandOver(_ context: inout PeerContext) {
-        guard let planned = handOver, context.now >= planned.deadline else { return }
+        guard let planned = handOver, context.now >= planned.deadline,
+            context.fires(.handOverTimeout)
+        else { return }
         hasNewAcknowledgements = true
         evaluateAcknowledgements(&context)
         handOver = nil

@@ -1,4 +1,3 @@
-import AviaryMutants
 import AviaryRecords
 
 // Liveness: the leader pings its learners and drops silent ones. It steps down if it loses its
@@ -14,29 +13,32 @@ extension Leader {
 
     mutating func hitDeadline(_ context: inout PeerContext) {
         if !isEstablished, context.now >= phaseDeadline {
-            end("no quorum has joined within initLimit")
+            end(.initLimitPassed)
             return
         }
         if let deadline = outvotedDeadline, context.now >= deadline {
             outvotedDeadline = nil
-            if !isEstablished, !isBringingUpQuorum(context) {
-                end("no quorum has joined, and a voter prefers a better candidate")
+            if !isEstablished, !isBringingUpQuorum(context), context.fires(.winnerOutvoted) {
+                end(.outvoted)
                 return
             }
         }
         giveUpHandOver(&context)
         giveSignIfDue(&context)
         guard !hasEnded, context.now >= nextPing else { return }
-        nextPing = context.now + max(1, context.settings.tickTime / 2)
+        nextPing = context.now + context.times.ping
         dropSilentLearners(&context)
-        if nextPingCounts, isEstablished, !isQuorum(fromPhase: .synchronized, context) {
-            end("the followers are no longer a quorum")
+        if nextPingCounts, isEstablished, !isQuorum(fromPhase: .synchronized, context),
+            context.fires(.lostQuorum)
+        {
+            end(.tooFewFollowers)
             return
         }
         if let since = lag.since, context.now - since > context.syncTime,
-            !context.isQuorum([context.settings.myID]), !canLeadWithoutDisk(context)
+            !context.isQuorum([context.settings.myID]), !canLeadWithoutDisk(context),
+            context.fires(.leaderNeedsDisk)
         {
-            end("the log of this server does not become durable")
+            end(.logHangs)
             return
         }
         nextPingCounts.toggle()
@@ -48,8 +50,9 @@ extension Leader {
     /// To step down would then only drop this server's clients. But the unwritten log fills the memory.
     private func canLeadWithoutDisk(_ context: PeerContext) -> Bool {
         let followers = Set(learners.filter { $0.kind == .follower }.map(\.server))
-        return signs.haveBegun && bytesSinceSync < 4 << 20 && !Mutant.hungLeaderStepsDown.isOn
+        return signs.haveBegun && bytesSinceSync < 4 << 20
             && learners.allSatisfy { $0.phase == .serving } && context.isQuorum(followers)
+            && context.fires(.leaderWithoutDisk)
     }
 
     /// Handles a link that a learner has closed.
@@ -58,8 +61,9 @@ extension Leader {
     mutating func learnerLeft(_ link: LinkID, _ context: inout PeerContext) {
         let hadQuorum = signs.haveBegun && isQuorum(fromPhase: .synchronized, context)
         closed(link, &context)
-        guard hadQuorum, !isQuorum(fromPhase: .synchronized, context) else { return }
-        end("the followers are no longer a quorum")
+        guard hadQuorum, !isQuorum(fromPhase: .synchronized, context), context.fires(.followersLeft)
+        else { return }
+        end(.tooFewFollowers)
     }
 
     /// Closes the silent link of a voter that looks for a leader.
@@ -69,7 +73,8 @@ extension Leader {
     mutating func dropIfSilent(_ server: ServerID, _ context: inout PeerContext) {
         guard signs.haveBegun,
             let learner = learners.first(where: { $0.server == server && $0.phase == .serving }),
-            context.now - learner.lastHeard >= context.settings.leaderTimeout
+            context.now - learner.lastHeard >= context.times.silentLink,
+            context.fires(.stuckFollower)
         else { return }
         context.effects.add(.quorumClose(learner.link))
         learnerLeft(learner.link, &context)

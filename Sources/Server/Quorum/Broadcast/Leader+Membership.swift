@@ -61,7 +61,7 @@ extension Leader {
         let hasMoved = context.committed.member(context.settings.myID)?.quorumEndpoints != place
         if successor != context.settings.myID || hasMoved {
             succession = Succession(leader: successor, zxid: proposal.zxid)
-            end("server \(successor) leads under the new configuration")
+            end(.successorLeads(successor: successor))
         }
     }
 

@@ -36,11 +36,11 @@ extension Leader {
         }
         signs.majority?.check(now: context.now)
         guard let silence = signs.majority?.silence,
-            silence >= 3 * context.silenceLimit() + 2 * context.settings.leaderTimeout,
-            !isLoaded(context)
+            silence >= context.times.unanswered(limit: context.silenceLimit()),
+            !isLoaded(context), context.fires(.unansweredLeader)
         else { return }
         context.health.lostContact(for: silence, now: context.now)
-        end("no majority of the voters has answered for \(silence) ms")
+        end(.noAnswers(silence: silence))
     }
 
     /// Whether healthy followers may answer late: heartbeats wait behind proposals and announced work.
@@ -59,7 +59,8 @@ extension Leader {
         }
         signs.haveBegun = true
         signs.next = context.now + interval
-        let promise = signs.isBusy ? context.syncTime : interval + signs.slack
+        let promise =
+            signs.isBusy && context.fires(.longWork) ? context.syncTime : interval + signs.slack
         send(SignOfLife(next: Int32(clamping: promise)), &context)
     }
 
@@ -109,12 +110,10 @@ extension Leader {
 
 extension PeerContext {
     /// The time between two signs of life, in milliseconds; nil if the settings allow none.
-    var signInterval: Int64? { knowsSigns ? max(5, settings.leaderTimeout / 8) : nil }
+    var signInterval: Int64? { knowsSigns ? times.heartbeat : nil }
 
     /// Whether this server gives and reads signs of life.
-    ///
-    /// A limit as long as `syncLimit` needs none.
-    var knowsSigns: Bool { settings.leaderTimeout > 0 && settings.leaderTimeout < syncTime }
+    var knowsSigns: Bool { times.hasHeartbeats }
 
     /// Records whether a server reads signs of life.
     ///
@@ -133,15 +132,12 @@ extension PeerContext {
 
     /// Returns a watch for a server that has promised a message within `promise` milliseconds.
     func silenceWatch(promise: Int64) -> SilenceWatch {
-        SilenceWatch(step: max(10, settings.leaderTimeout / 4), promise: promise, now: now)
+        SilenceWatch(step: times.silenceStep, promise: promise, now: now)
     }
 
     /// The silence, in milliseconds, after which another server is suspected.
-    ///
-    /// `leaderTimeout`, or twice the longest silence of the last minutes that was no failure, but at
-    /// most `syncLimit` ticks.
     mutating func silenceLimit() -> Int64 {
-        if Mutant.leaderLeftEarly.isOn { return settings.leaderTimeout / 4 }
-        return min(syncTime, max(settings.leaderTimeout, 2 * silences.longest(now: now)))
+        if Mutant.leaderLeftEarly.isOn { return times.silenceStep }
+        return times.silenceLimit(longestHarmless: silences.longest(now: now))
     }
 }

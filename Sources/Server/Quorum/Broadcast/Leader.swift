@@ -18,8 +18,7 @@ struct Leader: LearnerMaster {
         case synchronizing(Epoch)
         /// A quorum has the leader's history: the leader is established.
         case broadcasting(Epoch)
-        /// The leadership is over; the text is the reason, for the server's log.
-        case ended(String)
+        case ended(EndReason)
     }
 
     var phase: Phase
@@ -68,7 +67,7 @@ struct Leader: LearnerMaster {
     init(_ context: inout PeerContext) {
         self.phase = .discovering(highest: context.history.nextEpoch(at: context.now))
         self.phaseDeadline = context.now + context.initTime
-        self.nextPing = context.now + context.settings.tickTime / 2
+        self.nextPing = context.now + context.times.ping
         self.electedAt = context.now
         context.effects.add(.quorumListen(true))
         epochVoters.insert(context.settings.myID)
@@ -97,7 +96,7 @@ struct Leader: LearnerMaster {
     /// Ends the leadership.
     ///
     /// The peer then calls `shutDown`.
-    mutating func end(_ reason: String) {
+    mutating func end(_ reason: EndReason) {
         if !hasEnded { phase = .ended(reason) }
     }
 

@@ -5,9 +5,6 @@ import AviaryRecords
 /// An observer prefers followers that serve observers. The leader may need a moment before it
 /// listens, so a refused dial is repeated.
 struct LeaderDial {
-    /// How long to wait after a refused dial, in milliseconds.
-    static let redialDelay: Int64 = 8
-
     let leader: ServerID
     private let isObserver: Bool
     /// The server that is dialed or followed: the leader, or an observer master.
@@ -83,7 +80,7 @@ struct LeaderDial {
     /// Plans the next dial after a refused one.
     ///
     /// Returns the reason to give up; nil if there is a next dial.
-    mutating func refused(_ context: inout PeerContext) -> String? {
+    mutating func refused(_ context: inout PeerContext) -> EndReason? {
         let patience = min(context.settings.leaderPatience, context.initTime)
         let waited = context.now - firstDial
         if master != leader {
@@ -96,12 +93,12 @@ struct LeaderDial {
             }
             mastersDialed = 0
         } else if waited >= patience {
-            return "server \(leader) does not listen"
+            return .dialRefused(leader: leader)
         } else {
             context.preferNext(of: context.quorumEndpoints(of: leader), leader)
         }
         nextDial =
-            context.now + max(LeaderDial.redialDelay, context.settings.observerReconnectDelay)
+            context.now + max(FailoverTimes.quorumRedial, context.settings.observerReconnectDelay)
         return nil
     }
 
@@ -111,12 +108,12 @@ struct LeaderDial {
     /// Plans the next dial after one without an answer.
     ///
     /// Returns the reason to give up; nil if there is a next dial.
-    mutating func timedOut(_ context: inout PeerContext) -> String? {
+    mutating func timedOut(_ context: inout PeerContext) -> EndReason? {
         if master == leader {
             let endpoints = context.quorumEndpoints(of: leader)
             silentAddresses += 1
             guard silentAddresses < endpoints.count else {
-                return "server \(leader) cannot be reached"
+                return .dialUnanswered(leader: leader)
             }
             context.preferNext(of: endpoints, leader)
             firstDial = context.now

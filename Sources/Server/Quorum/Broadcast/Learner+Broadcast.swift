@@ -43,7 +43,7 @@ extension Learner {
         case .resignation:
             guard let successor = Activation(packet.data)?.leader else { break }
             succession = Succession(leader: successor, zxid: packet.zxid)
-            end("it has handed over to server \(successor)")
+            end(.leaderResigned(successor: successor))
         default:
             // Ignore unknown packets of newer servers; none of them needs an answer.
             break
@@ -64,7 +64,7 @@ extension Learner {
         let last = context.history.lastLogged
         if zxid <= last { return }
         guard !hasEnded, let data, History.follows(zxid, last) else {
-            end("proposal \(zxid) came directly after \(last)")
+            end(.violation(.proposalGap(zxid: zxid, last: last)))
             return
         }
         let proposal = Proposal(zxid: zxid, bytes: data)
@@ -100,7 +100,7 @@ extension Learner {
         guard context.history.tail.first?.zxid == zxid,
             let proposal = context.history.deliverFirst()
         else {
-            end("commit \(zxid) came directly after \(context.history.delivered)")
+            end(.violation(.commitGap(zxid: zxid, last: context.history.delivered)))
             return
         }
         context.effects.addLocal(.deliver(proposal))
@@ -187,7 +187,7 @@ extension Learner {
         let data = packet.data ?? []
         var reader = JuteReader(data.rawSpan)
         guard let rawSession = try? reader.readInt64(), let isValid = try? reader.readBool() else {
-            end("the leader sent an unreadable answer about a session")
+            end(.violation(.unreadableSession))
             return
         }
         let session = SessionID(rawSession)

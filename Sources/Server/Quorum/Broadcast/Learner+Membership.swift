@@ -15,8 +15,8 @@ extension Learner {
         guard context.isReadable(proposal) else {
             context.health.note("it received a damaged proposal from the leader", now: context.now)
             endAndRest(
-                "the leader proposed \(proposal.bytes.count) bytes as \(proposal.zxid) that are not"
-                    + " a transaction with that zxid; they were not logged", &context)
+                .violation(.damagedProposal(zxid: proposal.zxid, size: proposal.bytes.count)),
+                &context)
             return false
         }
         guard context.settings.reconfigEnabled else { return true }
@@ -24,9 +24,7 @@ extension Learner {
             _ = try proposal.readMembership()
             return true
         } catch {
-            endAndRest(
-                "the leader proposed members as \(proposal.zxid) that cannot be read:"
-                    + " \(error.message). \(PeerContext.unreadableAdvice)", &context)
+            endAndRest(.unreadableChange(zxid: proposal.zxid, problem: error.message), &context)
             return false
         }
     }
@@ -39,7 +37,7 @@ extension Learner {
         guard let activation, context.history.tail.first?.zxid == zxid,
             let proposal = context.history.deliverFirst()
         else {
-            end("activation \(zxid) came directly after \(context.history.delivered)")
+            end(.violation(.activationGap(zxid: zxid, last: context.history.delivered)))
             return
         }
         if let membership = proposal.membership {
@@ -49,7 +47,7 @@ extension Learner {
         observers?.committed(proposal, activation, &context)
         if activation.leader != leader || context.isObserver != isObserver {
             succession = Succession(leader: activation.leader, zxid: zxid)
-            end("server \(activation.leader) leads under the new configuration")
+            end(.successorLeads(successor: activation.leader))
         }
     }
 
@@ -71,12 +69,12 @@ extension Learner {
         let formerPlace = context.quorumEndpoints(of: leader)
         context.activate(membership)
         guard context.quorumEndpoints(of: leader) == formerPlace else {
-            end("the leader has another address under the new configuration")
+            end(.leaderAddressChanged)
             return
         }
         if context.isObserver != isObserver {
             succession = Succession(leader: leader, zxid: Zxid(membership.version))
-            end("this server has another role under the new configuration")
+            end(.roleChanged)
         }
     }
 }

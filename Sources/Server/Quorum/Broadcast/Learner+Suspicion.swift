@@ -46,11 +46,11 @@ extension Learner {
         guard let silence = watch?.own.heard(promise: promise, now: context.now) else { return }
         if let end = watch?.boundUntil, context.now > end {
             watch?.boundUntil = nil
-            if comparison?.isLeaderSlow != true { watch?.witnesses = [:] }
+            if !isLeaderSlow { watch?.witnesses = [:] }
         }
         guard silence > 0 else { return }
         context.learn(silence: silence)
-        if comparison?.isLeaderSlow != true { watch?.witnesses = [:] }
+        if !isLeaderSlow { watch?.witnesses = [:] }
     }
 
     /// Counts the silence of the leader.
@@ -64,29 +64,35 @@ extension Learner {
         guard let silence = watch?.own.silence else { return }
         if silence >= context.silenceLimit() {
             suspicion = Suspicion(leader: leader, epoch: epoch)
-            watch?.boundUntil = context.now + context.settings.leaderTimeout
+            if context.has(.wordKept) { watch?.boundUntil = context.now + context.times.wordKept }
         }
         leaveIfMajorityAgrees(&context)
         // To leave alone must cost no connection, because the leader may be back in a moment.
         guard !hasEnded, context.settings.logsSessionMoves, context.loggedMoves?.canRejoin == true,
-            silence >= 3 * context.silenceLimit()
+            silence >= context.times.cutOff(limit: context.silenceLimit()),
+            context.fires(.cutOffFollower)
         else { return }
-        isCutOff = true
         context.health.lostContact(for: silence, now: context.now)
-        end("this server has heard nothing from it for \(silence) ms")
+        end(.cutOff(silence: silence))
+    }
+
+    private var isLeaderSlow: Bool { comparison?.isLeaderSlow == true }
+
+    /// Whether the leader is overdue, was suspected a moment ago, or is slow.
+    private var heedsVotes: Bool {
+        isLeaderSlow || watch.map { $0.own.silence > 0 || $0.boundUntil != nil } ?? false
     }
 
     /// Returns whether this server cannot tell others that its leader is there.
     func doubtsLeader(_ context: PeerContext) -> Bool {
         guard let watch else { return false }
-        return leaderIsGone || watch.own.silence >= context.settings.leaderTimeout
+        return leaderIsGone || watch.own.silence >= context.times.silentLink
     }
 
     /// Returns whether this server would leave its leader if a majority agreed.
     private func suspectsLeader(_ context: inout PeerContext) -> Bool {
         guard let watch else { return false }
-        return watch.own.silence >= context.silenceLimit()
-            || comparison?.isLeaderSlow == true
+        return watch.own.silence >= context.silenceLimit() || isLeaderSlow
     }
 
     /// Handles the suspicion of another voter.
@@ -97,7 +103,7 @@ extension Learner {
             suspicion == Suspicion(leader: leader, epoch: epoch), server != leader,
             context.everyVoter.contains(server)
         else { return }
-        self.watch?.witnesses[server] = context.now + 2 * watch.own.step
+        self.watch?.witnesses[server] = context.now + FailoverTimes.suspicion(step: watch.own.step)
         leaveIfMajorityAgrees(&context)
     }
 
@@ -108,16 +114,16 @@ extension Learner {
     mutating func received(
         _ notification: Notification, from server: ServerID, _ context: inout PeerContext
     ) {
-        guard case .serving(let epoch) = phase, server != leader,
-            watch?.own.silence ?? 0 > 0 || watch?.boundUntil != nil
-                || comparison?.isLeaderSlow == true,
+        guard case .serving(let epoch) = phase, server != leader, heedsVotes,
             context.everyVoter.contains(server)
         else { return }
         if notification.state == .looking {
             watch?.witnesses[server] = .max
             leaveIfMajorityAgrees(&context)
-        } else if notification.state == .leading, notification.epoch > Int64(epoch.rawValue) {
-            end("server \(server) leads a later epoch")
+        } else if notification.state == .leading, notification.epoch > Int64(epoch.rawValue),
+            context.fires(.laterEpoch)
+        {
+            end(.laterEpoch(server: server))
         }
     }
 
@@ -143,22 +149,21 @@ extension Learner {
         let now = context.now
         let looking = Set(watch.witnesses.filter { $0.value == .max }.keys)
         // A voter that is cut off looks all the time. One late heartbeat here must not count with it.
-        let isOverdue =
-            doubtsLeader(context) || watch.boundUntil != nil || comparison?.isLeaderSlow == true
-            || Mutant.lateHeartbeatElects.isOn
-        if isOverdue, context.isQuorum(looking.union([context.settings.myID])) {
-            leaderIsGone = true
-            return end("a majority of the voters looks for another leader")
+        let isOverdue = doubtsLeader(context) || isLeaderSlow || Mutant.lateHeartbeatElects.isOn
+        if isOverdue || watch.boundUntil != nil,
+            context.isQuorum(looking.union([context.settings.myID])),
+            context.fires(isOverdue ? .votersLeft : .wordKept)
+        {
+            return end(.majorityLooks)
         }
         guard suspectsLeader(&context) else { return }
         let witnesses = watch.witnesses.filter { $0.value >= now }.keys
-        guard context.isQuorum(Set(witnesses).union([context.settings.myID])) else { return }
-        leaderIsGone = true
-        guard comparison?.isLeaderSlow != true else {
-            return end("a majority of the voters reach each other much faster than the leader")
-        }
+        guard context.isQuorum(Set(witnesses).union([context.settings.myID])),
+            context.fires(isLeaderSlow ? .slowLeader : .silentLeader)
+        else { return }
+        if isLeaderSlow { return end(.majorityIsFaster) }
         context.lostLeader = LostLeader(server: leader, since: now - watch.own.silence)
-        end("\(QuorumPeer.silentLeaderText) for \(watch.own.silence) ms")
+        end(.majorityHearsNothing(silence: watch.own.silence))
     }
 }
 
@@ -171,8 +176,8 @@ extension PeerContext {
         guard let lost = lostLeader, lost.server == server else { return }
         lostLeader = nil
         let silence = now - lost.since
-        guard !isFirstOnLink, silence < 5 * settings.leaderTimeout else { return }
-        silences.add(min(silence, 2 * settings.leaderTimeout), now: now)
+        guard !isFirstOnLink, silence < times.pauseMax, fires(.returningLeader) else { return }
+        silences.add(min(silence, times.harmlessPauseMax), now: now)
     }
 
     /// Handles a silence that has ended without an election.
@@ -182,6 +187,8 @@ extension PeerContext {
     mutating func learn(silence: Int64) {
         if Mutant.ownSilenceLearned.isOn { return silences.add(silence, now: now) }
         guard silence < silenceLimit() else { return health.lostContact(for: silence, now: now) }
-        silences.add(min(silence, settings.leaderTimeout), now: now)
+        let raisesLimit = times.silenceLimit(longestHarmless: silence) > times.silentLink
+        if raisesLimit, !fires(.lateHeartbeat) { return }
+        silences.add(min(silence, times.harmlessDelayMax), now: now)
     }
 }

@@ -14,7 +14,7 @@ extension Learner {
         _ packet: QuorumPacket, _ epoch: Epoch, _ context: inout PeerContext
     ) {
         guard packet.kind == .snapshot || wholeDatabaseWanted != epoch else {
-            end("the leader did not send the requested snapshot")
+            end(.violation(.noSnapshot))
             return
         }
         if context.health.hasWrongTree, packet.kind != .snapshot {
@@ -25,7 +25,7 @@ extension Learner {
         switch packet.kind {
         case .diff:
             guard context.history.hasDatabase else {
-                end("the leader offers a difference to a server without a database")
+                end(.violation(.differenceToNothing))
                 return
             }
             if Mutant.formerTailForgotten.isOn {
@@ -35,7 +35,7 @@ extension Learner {
             phase = .synchronizing(epoch)
         case .truncate:
             guard packet.zxid >= .zero, packet.zxid <= context.history.lastLogged else {
-                end("the leader ordered a truncation beyond the end of the log")
+                end(.violation(.truncationBeyondLog))
                 return
             }
             if Mutant.truncationIgnored.isOn {
@@ -51,14 +51,14 @@ extension Learner {
             context.effects.add(.truncateLog(to: packet.zxid))
         case .snapshot:
             guard packet.zxid >= .zero else {
-                end("the leader's snapshot has an invalid zxid")
+                end(.violation(.invalidSnapshotZxid))
                 return
             }
             context.note("Getting a snapshot from leader, at \(packet.zxid)")
             phase = .receivingSnapshot(epoch)
             snapshot = SnapshotStream(zxid: packet.zxid)
         default:
-            end("the leader did not say how to synchronize")
+            end(.violation(.noOrder))
         }
     }
 
@@ -80,7 +80,7 @@ extension Learner {
             }
             stream.append(rest.rawSpan)
         } catch {
-            end("the leader's snapshot cannot be read")
+            end(.violation(.unreadableSnapshot))
             return false
         }
         guard let complete = snapshot else { return false }
@@ -95,7 +95,7 @@ extension Learner {
         guard case .loading(let epoch) = phase, let zxid = snapshot?.zxid else { return }
         snapshot = nil
         guard succeeded else {
-            endAndRest("the leader's snapshot holds no database", &context)
+            endAndRest(.violation(.emptySnapshot), &context)
             return
         }
         context.history.replace(at: zxid)
@@ -109,7 +109,7 @@ extension Learner {
         guard case .loading(let epoch) = phase, let target = truncationTarget else { return }
         truncationTarget = nil
         guard context.history.lastLogged == target else {
-            end("the log was to be cut after \(target), but ends at \(context.history.lastLogged)")
+            end(.violation(.truncationMissed(target: target, last: context.history.lastLogged)))
             return
         }
         lastHeard = context.now
@@ -182,7 +182,7 @@ extension Learner {
         _ packet: QuorumPacket, _ epoch: Epoch, _ context: inout PeerContext
     ) {
         guard let link, packet.zxid == epoch.start else {
-            end("the leader sent NEWLEADER for another epoch")
+            end(.violation(.otherEpoch))
             return
         }
         guard compareHistories(epoch, &context), takeMembership(packet.data, &context) else {
@@ -245,9 +245,7 @@ extension Learner {
             context.replaceLastSeen(membership)
             return true
         } catch {
-            endAndRest(
-                "the leader's members cannot be read: \(error.message)."
-                    + " \(PeerContext.unreadableAdvice)", &context)
+            endAndRest(.unreadableMembers(problem: error.message), &context)
             return false
         }
     }
@@ -315,7 +313,7 @@ extension Learner {
             context.effects.addLocal(.deliver(proposal))
         }
         guard !context.history.isAhead(in: epoch) else {
-            endAndRest("it has less history than the tree on this server", &context)
+            endAndRest(.lessHistory, &context)
             return
         }
         activateOffered(epoch, &context)
@@ -361,7 +359,7 @@ extension Learner {
         // A live proposal can repeat one that was already sent as history.
         if zxid <= last { return }
         guard let data, History.follows(zxid, last) else {
-            end("proposal \(zxid) came directly after \(last)")
+            end(.violation(.proposalGap(zxid: zxid, last: last)))
             return
         }
         let proposal = Proposal(zxid: zxid, bytes: data)
@@ -369,7 +367,7 @@ extension Learner {
         pending.append(proposal)
         if Mutant.acknowledgedOutOfOrder.isOn, let link { context.effects.send(link, .ack, zxid) }
         if pending.byteCount > context.settings.snapshotSizeMax {
-            end("the leader sent more history than the limit for a snapshot")
+            end(.violation(.tooMuchHistory))
         }
     }
 
@@ -377,6 +375,6 @@ extension Learner {
         let last = pending.lastCommitted?.zxid ?? context.history.lastLogged
         if zxid <= last { return }
         if Mutant.pendingCommitsIgnored.isOn, case .synchronized = phase { return }
-        if !pending.commit(zxid) { end("commit \(zxid) came directly after \(last)") }
+        if !pending.commit(zxid) { end(.violation(.commitGap(zxid: zxid, last: last))) }
     }
 }

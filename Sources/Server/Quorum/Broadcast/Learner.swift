@@ -9,7 +9,7 @@ import AviaryRecords
 struct Learner {
     /// The stages of a learner.
     ///
-    /// It only moves forward, and every failure ends it.
+    /// Only `redial` goes back, and every failure ends it.
     enum Phase: Equatable {
         /// The learner dials repeatedly: the leader may need a moment to listen.
         case dialing
@@ -27,12 +27,9 @@ struct Learner {
         case synchronized(Epoch)
         /// The learner logs and delivers proposals as they come.
         case serving(Epoch)
-        /// The learner has ended; the text is the reason, for the server's log.
-        case ended(String)
+        case ended(EndReason)
     }
 
-    /// How long an observer rests after a server has turned it away, in milliseconds.
-    static let restWhenSentAway: Int64 = 200
     let isObserver: Bool
     private var dial: LeaderDial
     var phase = Phase.dialing
@@ -69,16 +66,10 @@ struct Learner {
     var watch: LeaderWatch?
     /// What the other voters must hear about the leader; the peer tells them.
     var suspicion: Suspicion?
-    /// Whether a majority has agreed that the leader is gone.
-    var leaderIsGone = false
-    /// Whether this server has left a silent leader without such a majority.
-    var isCutOff = false
     /// The comparison with the other followers, while the leader says that its links are slow.
     var comparison: LinkComparison?
     /// Since when the leader says that it hears nothing from this server.
     var unheardSince: Int64?
-    /// Whether this server has left for that reason.
-    var isUnheard = false
     /// When the introduction was sent.
     private var introducedAt: Int64 = 0
     /// The observers that follow this follower instead of the leader.
@@ -110,6 +101,14 @@ struct Learner {
         return false
     }
 
+    /// Whether a majority has agreed that the leader is gone.
+    var leaderIsGone: Bool {
+        switch phase {
+        case .ended(.majorityHearsNothing), .ended(.majorityLooks), .ended(.majorityIsFaster): true
+        default: false
+        }
+    }
+
     /// Whether the driver is changing the database.
     var isLoading: Bool {
         if case .loading = phase { return true }
@@ -119,7 +118,7 @@ struct Learner {
     /// Ends this learner.
     ///
     /// The peer then calls `shutDown`.
-    mutating func end(_ reason: String) {
+    mutating func end(_ reason: EndReason) {
         if !hasEnded { phase = .ended(reason) }
     }
 
@@ -127,8 +126,8 @@ struct Learner {
     ///
     /// Without the rest, this server would dial the same leader without end, and fail for the same
     /// reason.
-    mutating func endAndRest(_ reason: String, _ context: inout PeerContext) {
-        context.dialsFrom = context.now + context.settings.tickTime
+    mutating func endAndRest(_ reason: EndReason, _ context: inout PeerContext) {
+        context.dialsFrom = context.now + context.times.learnerRest
         end(reason)
     }
 
@@ -138,7 +137,7 @@ struct Learner {
     mutating func dialIfDue(_ context: inout PeerContext) {
         guard phase == .dialing, dial.isDue(now: context.now) else { return }
         guard let endpoint = dial.begin(&context) else {
-            end("server \(leader) is not in the configuration")
+            end(.unknownLeader(leader: leader))
             return
         }
         let link = context.newLink()
@@ -172,10 +171,10 @@ struct Learner {
         if isObserver, !isServing {
             // The server may have had no room for another observer, so dialing again at once would
             // not help.
-            let rest = max(Learner.restWhenSentAway, context.settings.observerReconnectDelay)
+            let rest = max(FailoverTimes.observerRest, context.settings.observerReconnectDelay)
             context.dialsFrom = context.now + rest
         }
-        end("the leader's link is closed")
+        if !isServing || context.fires(.closedLink) { end(.linkClosed) }
     }
 
     /// Closes the link and dials the same leader again.
@@ -214,7 +213,7 @@ struct Learner {
                 handle(packet, &context)
             } catch {
                 preferNextIfUnheard(&context)
-                end("the leader sent an invalid packet")
+                end(.violation(.invalidPacket))
             }
         }
     }
@@ -227,7 +226,7 @@ struct Learner {
             receivedEpoch(packet, &context)
         case .promised(let epoch):
             guard context.adoptFounding(of: leaderMark) else {
-                return endAndRest("it belongs to another ensemble", &context)
+                return endAndRest(.otherEnsemble, &context)
             }
             receivedOrder(packet, epoch, &context)
         case .synchronizing(let epoch):
@@ -237,7 +236,7 @@ struct Learner {
         case .serving:
             receivedWhileServing(packet, &context)
         case .dialing, .receivingSnapshot, .loading, .ended:
-            end("a packet came in a phase that allows none")
+            end(.violation(.untimelyPacket))
         }
     }
 
@@ -270,7 +269,8 @@ struct Learner {
         case .dialing, .loading, .ended: nil
         case .introduced, .promised, .receivingSnapshot, .synchronizing:
             lastHeard + context.initTime
-        case .synchronized, .serving: lastHeard + context.syncTime
+        case .synchronized, .serving:
+            context.has(.learnerTimeout) ? lastHeard + context.syncTime : nil
         }
     }
 
@@ -279,9 +279,11 @@ struct Learner {
         if phase == .dialing, dial.isOverdue(now: context.now) {
             if let reason = dial.timedOut(&context) { return end(reason) }
             shutDown(&context)
-        } else if let silence = silenceDeadline(context), context.now >= silence {
+        } else if let silence = silenceDeadline(context), context.now >= silence,
+            !isServing || context.fires(.learnerTimeout)
+        {
             preferNextIfUnheard(&context)
-            end("the leader is silent")
+            end(.leaderSilent)
         } else {
             watchLeader(&context)
         }
@@ -330,12 +332,12 @@ struct Learner {
     private mutating func receivedEpoch(_ packet: QuorumPacket, _ context: inout PeerContext) {
         guard let link, packet.kind == .leaderInfo else {
             preferNextIfUnheard(&context)
-            end("the leader's first packet was not LEADERINFO")
+            end(.violation(.noLeaderInfo))
             return
         }
         leaderMark = Learner.ensemble(of: packet)
         guard !context.isForeign(leaderMark, leader) else {
-            endAndRest("it belongs to another ensemble", &context)
+            endAndRest(.otherEnsemble, &context)
             return
         }
         let epoch = packet.zxid.epoch
@@ -350,8 +352,7 @@ struct Learner {
                         + "start it. It then copies the leader's data"
             if epoch < context.history.currentEpoch { context.health.olderLeader = leader }
             endAndRest(
-                "the leader's epoch \(epoch) is older than the one promised, "
-                    + "\(context.history.acceptedEpoch) in version-2/acceptedEpoch" + remedy,
+                .olderEpoch(epoch: epoch, promised: context.history.acceptedEpoch, advice: remedy),
                 &context)
             return
         }

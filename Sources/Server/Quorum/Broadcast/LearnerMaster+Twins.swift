@@ -38,7 +38,7 @@ extension Learner {
     /// Handles `idInUse`.
     mutating func refusedAsTwin(_ packet: QuorumPacket, _ context: inout PeerContext) {
         let id = context.settings.myID
-        endAndRest("it has another connection with the id \(id)", &context)
+        endAndRest(.idInUse(id: id), &context)
         guard packet.data == [1] else { return }
         context.dialsFrom = context.now + 5 * context.settings.tickTime
         context.warn(

@@ -175,7 +175,9 @@ extension LearnerMaster {
             guard let since = learner.lagsSince else { return false }
             return context.now - since > context.syncTime
         }
-        for learner in late { drop(learner.link, &context) }
+        for learner in late where learner.phase != .serving || context.fires(.laggingLearner) {
+            drop(learner.link, &context)
+        }
     }
 }
 

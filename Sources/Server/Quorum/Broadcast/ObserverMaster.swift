@@ -27,7 +27,7 @@ struct ObserverMaster: LearnerMaster {
     /// Starts listening for observers.
     init(_ epoch: Epoch, _ context: inout PeerContext) {
         self.epoch = epoch
-        self.nextPing = context.now + max(1, context.settings.tickTime / 2)
+        self.nextPing = context.now + context.times.ping
         context.effects.add(.observersListen(true))
     }
 
@@ -146,7 +146,7 @@ struct ObserverMaster: LearnerMaster {
 
     mutating func hitDeadline(_ context: inout PeerContext) {
         guard context.now >= nextPing else { return }
-        nextPing = context.now + max(1, context.settings.tickTime / 2)
+        nextPing = context.now + context.times.ping
         dropSilentLearners(&context)
         for learner in learners where learner.isForwarding {
             context.effects.send(learner.link, .ping, context.history.delivered)

@@ -46,9 +46,6 @@ struct SilenceWatch {
 ///
 /// The link or the machine that has caused one will cause more.
 struct SilenceHistory {
-    /// How long a silence is remembered at least, in milliseconds.
-    static let period: Int64 = 300_000
-
     private var present: Int64 = 0
     private var previous: Int64 = 0
     private var periodEnd: Int64 = 0
@@ -67,8 +64,8 @@ struct SilenceHistory {
 
     private mutating func turn(_ now: Int64) {
         guard now >= periodEnd else { return }
-        previous = now < periodEnd + SilenceHistory.period ? present : 0
+        previous = now < periodEnd + FailoverTimes.silenceMemory ? present : 0
         present = 0
-        periodEnd = now + SilenceHistory.period
+        periodEnd = now + FailoverTimes.silenceMemory
     }
 }

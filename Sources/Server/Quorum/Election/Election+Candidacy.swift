@@ -1,4 +1,3 @@
-import AviaryMutants
 import AviaryRecords
 
 // A server that must not lead now sits out: it names no candidate of its own. It still votes for one
@@ -10,7 +9,7 @@ extension Election {
         if context.health.hasWrongTree { return .max }
         // The others would adopt its vote, and then could not reach it.
         if let since = context.outage.cutOffAt, context.now < since + context.syncTime,
-            !hearsQuorum(context), !Mutant.isolatedServerStands.isOn
+            !hearsQuorum(context), context.fires(.isolatedServerSitsOut)
         {
             return since + context.syncTime
         }

@@ -7,10 +7,6 @@ import AviaryRecords
 /// A server that is not looking still answers votes. In this way servers that start later find the
 /// leader.
 struct Election {
-    /// How long a quorum's choice waits, in milliseconds, for a better vote of a server not heard
-    /// yet.
-    static let finalWait: Int64 = 200
-
     let me: ServerID
     /// The state of this server, as its notifications report it.
     var state = ServerState.looking
@@ -114,7 +110,11 @@ struct Election {
         if mayVote, proposal.leader != Vote.none.leader { received[me] = proposal }
         finalAt = nil
         // A server that was cut off may hear of the result only when it asks again.
-        if context.outage.cutOffAt != nil { resendDelay = context.settings.resendDelay.lowerBound }
+        if context.outage.cutOffAt != nil, resendDelay > context.settings.resendDelay.lowerBound,
+            context.fires(.voteRepeated)
+        {
+            resendDelay = context.settings.resendDelay.lowerBound
+        }
         broadcast(context)
     }
 
@@ -189,7 +189,7 @@ struct Election {
         case .following, .leading:
             receivedSettled(vote, from: server, context)
             guard state == .looking, !isFirst, version == context.committed.version,
-                believes(vote, from: server, context)
+                believes(vote, from: server, context), context.fires(.leaderBelieved)
             else { return }
             round = vote.round
             decide(vote, context)
@@ -306,12 +306,12 @@ struct Election {
         let missing = context.everyVoter.filter {
             received[$0] == nil && !unreachable.contains($0) && !sittingOut.contains($0)
         }
-        if missing.isEmpty {
+        if missing.isEmpty || !context.has(.missingVote) {
             decide(proposal, context)
         } else if let finalAt {
-            if context.now >= finalAt { decide(proposal, context) }
+            if context.now >= finalAt, context.fires(.missingVote) { decide(proposal, context) }
         } else {
-            finalAt = context.now + Election.finalWait
+            finalAt = context.now + FailoverTimes.finalWait
         }
     }
 

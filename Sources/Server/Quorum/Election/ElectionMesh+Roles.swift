@@ -7,7 +7,7 @@ extension ElectionMesh {
     mutating func beginElection() {
         for server in peers.keys.sorted() {
             peers[server]?.nextDial = 0
-            peers[server]?.redialDelay = ElectionMesh.redialDelay.lowerBound
+            peers[server]?.redialDelay = FailoverTimes.electionRedial.lowerBound
         }
     }
 

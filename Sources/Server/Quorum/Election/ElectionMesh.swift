@@ -20,8 +20,6 @@ struct ElectionMesh {
         case unreachable(ServerID)
     }
 
-    /// Milliseconds between dials to a server that cannot be reached; doubled each time.
-    static let redialDelay: ClosedRange<Int64> = 20...1000
     /// The most accepted links that have not sent a greeting yet.
     static let strangerCountMax = 64
     /// The most servers outside of the configuration that are remembered.
@@ -56,7 +54,7 @@ struct ElectionMesh {
         var isSilent = true
         /// The earliest time for the next dial.
         var nextDial: Int64 = 0
-        var redialDelay = ElectionMesh.redialDelay.lowerBound
+        var redialDelay = FailoverTimes.electionRedial.lowerBound
     }
 
     struct Stranger {
@@ -237,9 +235,9 @@ struct ElectionMesh {
         }
         let isSilent = peers[server]?.isSilent == true
         let since = peers[server]?.linkedSince ?? context.now
-        let isBrief = context.now - since < ElectionMesh.redialDelay.upperBound
+        let isBrief = context.now - since < FailoverTimes.electionRedial.upperBound
         if !isSilent, server < me || !isBrief {
-            peers[server]?.redialDelay = ElectionMesh.redialDelay.lowerBound
+            peers[server]?.redialDelay = FailoverTimes.electionRedial.lowerBound
         }
         // Delay the next dial in two cases. A link that closed before any frame arrived will close
         // again, because that server rejects us. And a server with a larger id is about to dial us:
@@ -252,7 +250,7 @@ struct ElectionMesh {
         guard let peer = peers[server] else { return }
         peers[server]?.nextDial = context.now + peer.redialDelay
         peers[server]?.redialDelay = min(
-            peer.redialDelay * 2, ElectionMesh.redialDelay.upperBound)
+            peer.redialDelay * 2, FailoverTimes.electionRedial.upperBound)
     }
 
     /// Takes over a link once both ends know each other's id, and sends the newest frame.

@@ -16,13 +16,10 @@ struct JoinWatch {
     }
 
     fileprivate struct Doubt {
-        var reason: String
+        var reason: EndReason
         /// False if the missing servers may only be slow.
         var isCertain = true
     }
-
-    /// How long a certain doubt lasts at first, in milliseconds: newer messages may be on their way.
-    private static let grace: Int64 = 100
 
     /// Whether this server has a role in which it does not serve yet.
     var isActive = false
@@ -37,10 +34,7 @@ struct JoinWatch {
     mutating func reset() { (isActive, deadline, reports, doubtedSince) = (false, nil, [:], nil) }
 
     fileprivate func patience(isCertain: Bool, _ context: PeerContext) -> Int64 {
-        let (tick, doublings) = (context.settings.tickTime, min(failures, 16))
-        if isCertain { return min(tick, JoinWatch.grace << doublings) }
-        // A follower can end the same election `finalWait` later than its leader.
-        return max(tick, 3 * Election.finalWait) << doublings
+        context.times.join(isHopeless: isCertain, failures: failures)
     }
 }
 
@@ -63,7 +57,8 @@ extension QuorumPeer {
             joinWatch = JoinWatch()
             return
         }
-        guard let doubt = doubtOfLeader() ?? doubtOfLearner() else {
+        let rule: FailoverRule = leader == nil ? .joinAbandoned : .winnerAbandoned
+        guard let doubt = doubtOfLeader() ?? doubtOfLearner(), context.has(rule) else {
             joinWatch.doubtedSince = nil
             joinWatch.deadline = nil
             return
@@ -72,7 +67,7 @@ extension QuorumPeer {
         let deadline = since + joinWatch.patience(isCertain: doubt.isCertain, context)
         joinWatch.doubtedSince = since
         joinWatch.deadline = deadline
-        guard context.now >= deadline else { return }
+        guard context.now >= deadline, context.fires(rule) else { return }
         joinWatch.failures += 1
         leader?.end(doubt.reason)
         learner?.end(doubt.reason)
@@ -96,13 +91,11 @@ extension QuorumPeer {
         let awaited = context.everyVoter.filter { mesh.hasLink(to: $0) && !elsewhere.contains($0) }
         let isHopeless = !context.isQuorum(joining.union(awaited))
         guard !elsewhere.isEmpty else {
-            let reason = "no quorum has joined, and too few voters can be reached"
-            return isHopeless ? JoinWatch.Doubt(reason: reason, isCertain: false) : nil
+            return isHopeless ? JoinWatch.Doubt(reason: .votersUnreachable, isCertain: false) : nil
         }
-        let cause =
-            uncounted.isEmpty
-            ? "voters have another leader or look for one" : "the promise of a voter cannot count"
-        return JoinWatch.Doubt(reason: "no quorum has joined, and \(cause)", isCertain: isHopeless)
+        return JoinWatch.Doubt(
+            reason: uncounted.isEmpty ? .votersElsewhere : .promiseCannotCount,
+            isCertain: isHopeless)
     }
 
     private func doubtOfLearner() -> JoinWatch.Doubt? {
@@ -113,14 +106,14 @@ extension QuorumPeer {
         }
         let elsewhere = votersElsewhere.filter { $0.value.last >= learner.lastHeard }
         if elsewhere.isEmpty { return nil }
-        if elsewhere[learner.leader] != nil { return JoinWatch.Doubt(reason: "it does not lead") }
+        if elsewhere[learner.leader] != nil { return JoinWatch.Doubt(reason: .notLeading) }
         // A voter that asks once may have found this leader, which can be busy with a snapshot.
         let patience = joinWatch.patience(isCertain: false, context)
         let waiting = Set(elsewhere.filter { $0.value.last - $0.value.first >= patience }.keys)
         let isNeeded = !waiting.isEmpty && context.isQuorum(waiting.union([settings.myID]))
         guard isNeeded || !context.isQuorum(Set(context.everyVoter).subtracting(elsewhere.keys))
         else { return nil }
-        return JoinWatch.Doubt(reason: "it is silent, and other voters have left it")
+        return JoinWatch.Doubt(reason: .leaderAbandoned)
     }
 }
 

@@ -90,9 +90,8 @@ extension QuorumPeer {
     package mutating func giveUpTree(now: Int64) {
         context.now = now
         context.health.hasWrongTree = true
-        let reason = "the tree of this server differs from the majority's"
-        leader?.end(reason)
-        learner?.end(reason)
+        leader?.end(.wrongTree)
+        learner?.end(.wrongTree)
         settle()
     }
 }

@@ -27,7 +27,7 @@ struct Health {
 
     /// Records a fault, unless a pause of the process has just caused it.
     mutating func note(_ text: String, now: Int64) {
-        guard now - (pauses.last ?? now - 1000) >= 1000 else { return }
+        if let last = pauses.last, now - last < FailoverTimes.stallAftermath { return }
         incident = (text, now)
     }
 
@@ -76,29 +76,29 @@ struct SyncTimes {
     }
 
     /// Returns the time of the recent syncs; 0 if there was none in the last minute.
-    func usual(now: Int64) -> Int64 { now - lastEnd < 60_000 ? steady : 0 }
+    func usual(now: Int64) -> Int64 { now - lastEnd < FailoverTimes.faultMemory ? steady : 0 }
 
-    func hangs(now: Int64) -> Bool { now - (openSince ?? now) >= 1000 }
+    func hangs(now: Int64) -> Bool { now - (openSince ?? now) >= FailoverTimes.hungSync }
 
     func isSlow(now: Int64) -> Bool {
-        usual(now: now) >= 100 || hangs(now: now) || openSince != nil && last >= 1000
+        usual(now: now) >= FailoverTimes.slowSync || hangs(now: now)
+            || openSince != nil && last >= FailoverTimes.hungSync
     }
 }
 
 /// Events of which one is chance, and two in a short time are a fault.
 struct Incidents {
-    /// The longest time between two events that belong together, and after the last one.
-    private static let gap: Int64 = 10_000
-
     private(set) var last: Int64?
     private var isRepeated = false
 
     mutating func add(now: Int64) {
-        isRepeated = last.map { now - $0 < Incidents.gap } ?? false
+        isRepeated = last.map { now - $0 < FailoverTimes.incidentGap } ?? false
         last = now
     }
 
-    func areFrequent(now: Int64) -> Bool { isRepeated && now - (last ?? now) < Incidents.gap }
+    func areFrequent(now: Int64) -> Bool {
+        isRepeated && now - (last ?? now) < FailoverTimes.incidentGap
+    }
 }
 
 extension QuorumPeer {
@@ -130,7 +130,8 @@ extension QuorumPeer {
 
     /// Returns the last fault of this server, if it was within a minute.
     package func incident(now: Int64) -> String? {
-        guard let (text, time) = context.health.incident, now - time < 60_000 else { return nil }
+        guard let (text, time) = context.health.incident, now - time < FailoverTimes.faultMemory
+        else { return nil }
         return "\(text), \((now - time) / 1000) s ago"
     }
 
@@ -160,7 +161,7 @@ extension QuorumPeer {
             return "it cannot connect to the quorum port of server \(learner.master)"
         }
         return "it copies data from server \(learner.master)"
-            + (now - learner.lastHeard < 1000
+            + (now - learner.lastHeard < FailoverTimes.stuckCopy
                 ? "" : ", but nothing arrives. Check the link and its MTU")
     }
 }

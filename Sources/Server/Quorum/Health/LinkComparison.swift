@@ -6,10 +6,6 @@ import AviaryRecords
 
 /// The probes of a follower to the other voters; times are monotonic milliseconds.
 struct LinkComparison {
-    private static let interval: Int64 = 100
-    /// How many probes in a row a majority must answer quickly.
-    private static let winCountMin = 5
-
     /// The delay of the link to the leader.
     var delay: Int64
     private(set) var nextProbe: Int64
@@ -19,14 +15,14 @@ struct LinkComparison {
 
     init(delay: Int64, now: Int64) { (self.delay, nextProbe, sentAt) = (delay, now, now) }
 
-    var isLeaderSlow: Bool { winCount >= LinkComparison.winCountMin }
+    var isLeaderSlow: Bool { winCount >= FailoverTimes.probeCount }
 
     /// Ends a probe, and begins the next.
     ///
     /// A late timer shows that this server is slow itself.
     mutating func probe(hasMajority: Bool, now: Int64) {
         winCount = hasMajority && now - nextProbe <= limit ? winCount + 1 : 0
-        (sentAt, nextProbe, quick) = (now, now + LinkComparison.interval, [])
+        (sentAt, nextProbe, quick) = (now, now + FailoverTimes.probe, [])
     }
 
     mutating func answered(_ time: Int64, by server: ServerID, now: Int64) {
@@ -34,7 +30,7 @@ struct LinkComparison {
         quick.insert(server)
     }
 
-    private var limit: Int64 { delay / 4 }
+    private var limit: Int64 { FailoverTimes.quickProbe(leaderDelay: delay) }
 }
 
 extension Learner {
@@ -44,13 +40,14 @@ extension Learner {
         let (delay, isOfLeader) = (packet.zxid.rawValue, cause == .leader)
         // After a pause of this process, such reports are old, and come all at once.
         unheardSince = cause == .unheard ? unheardSince ?? context.now : nil
-        isUnheard = context.now - (unheardSince ?? context.now) > 2 * context.settings.leaderTimeout
-        if isUnheard {
+        if let unheardSince, context.now - unheardSince > context.times.unheardReports,
+            context.fires(.unheardFollower)
+        {
             context.health.note("its packets did not reach the leader", now: context.now)
-            return end("nothing that this server sends arrives there")
+            return end(.unheard)
         }
         context.health.hasSlowLinks = delay > 0 && !isOfLeader
-        guard delay > 0, isOfLeader, !Mutant.slowLeaderStays.isOn else {
+        guard delay > 0, isOfLeader, context.has(.slowLeader) else {
             if comparison.take() != nil { watch?.witnesses = [:] }
             return
         }

@@ -1,4 +1,3 @@
-import AviaryMutants
 import AviaryRecords
 
 // The leader times the answers to its heartbeats. A link is slow if most answers take much longer than
@@ -6,11 +5,6 @@ import AviaryRecords
 
 /// The delay of the link to one voter, in milliseconds.
 struct LinkDelay {
-    /// How many more late heartbeats than punctual ones make a link slow.
-    private static let lateCountMin = 40
-    /// After this time a delay is the usual one, such as that of a new route.
-    private static let memory: Int64 = 3_600_000
-
     /// The shortest round trip.
     private(set) var usual: Int64?
     /// The delay of the last late heartbeat.
@@ -27,12 +21,12 @@ struct LinkDelay {
     /// Counts a heartbeat, at which the oldest open one has waited for `delay`.
     mutating func count(delay: Int64, interval: Int64, now: Int64) {
         guard let usual else { return }
-        let isLate = delay >= usual + max(75, interval * 3 / 2)
+        let isLate = delay >= usual + FailoverTimes.lateHeartbeat(interval: interval)
         if isLate { self.delay = delay }
-        lateCount = min(LinkDelay.lateCountMin, max(0, lateCount + (isLate ? 1 : -1)))
-        if lateCount == LinkDelay.lateCountMin { slowSince = slowSince ?? now }
-        if lateCount <= LinkDelay.lateCountMin / 2 { slowSince = nil }
-        if now - (slowSince ?? now) > LinkDelay.memory { self = LinkDelay() }
+        lateCount = min(FailoverTimes.lateHeartbeatCount, max(0, lateCount + (isLate ? 1 : -1)))
+        if lateCount == FailoverTimes.lateHeartbeatCount { slowSince = slowSince ?? now }
+        if lateCount <= FailoverTimes.lateHeartbeatCount / 2 { slowSince = nil }
+        if now - (slowSince ?? now) > FailoverTimes.delayMemory { self = LinkDelay() }
     }
 }
 
@@ -89,9 +83,7 @@ extension Leader {
             context.health.links[learner.server]? = link
             if !link.isSlow { fast.insert(learner.server) }
             if link.isSlow || wasSlow {
-                let isUnheard =
-                    context.now - learner.lastHeard >= 3 * context.settings.leaderTimeout
-                    && !Mutant.unheardFollowerStays.isOn
+                let isUnheard = context.now - learner.lastHeard >= context.times.unheard
                 verdicts.append((learner.link, link.isSlow ? link.delay : 0, isUnheard))
             }
         }

@@ -1,16 +1,7 @@
-import AviaryMutants
 import AviaryRecords
 
 /// What has happened since a server last served; times are monotonic milliseconds.
 struct Outage {
-    /// How long a failed leader lets the others elect without it.
-    ///
-    /// Each further failure doubles it.
-    fileprivate static let headStart: Int64 = 500
-
-    /// How long a server waits for the leader of the others, before it dials that leader again.
-    fileprivate static let redialDelay: Int64 = 150
-
     /// When the last role has ended.
     fileprivate(set) var leftAt: Int64 = 0
     /// When this server lost contact while all voters knew heartbeats; nil if it did not.
@@ -39,31 +30,23 @@ struct Outage {
     }
 }
 
-/// Whether the clients of a server without a leader should wait there.
-package enum Prospect: Equatable, Sendable {
-    /// No other server is known to do better.
-    case open
-    /// Since this time, other servers serve, or too few of them run.
-    case poor(since: Int64)
-    /// From this time on, the clients should go elsewhere.
-    case hopeless(from: Int64, reason: String)
-}
-
 extension QuorumPeer {
     /// Records how the role has ended, before its machine is shut down.
     mutating func noteOutage() {
         let now = context.now
         context.outage.leftAt = now
         context.health.roleEnded()
-        if learner?.isUnheard == true { context.outage.wasUnheard = true }
-        if learner?.isCutOff == true { context.outage.cutOffAt = now }
+        if case .ended(.unheard) = learner?.phase { context.outage.wasUnheard = true }
+        if case .ended(.cutOff) = learner?.phase { context.outage.cutOffAt = now }
         guard let leader, leader.succession == nil, context.knowsSigns, !context.outage.mustLead
         else { return }
-        // A winner that gives up at once has only lost a race between votes.
-        guard context.role != .looking || now - leader.electedAt >= Outage.headStart else { return }
+        guard context.role != .looking || now - leader.electedAt >= FailoverTimes.lostRace else {
+            return
+        }
         if leader.signs.haveBegun { context.outage.cutOffAt = now }
-        guard !Mutant.failedLeaderStands.isOn else { return }
-        context.outage.sitsOutUntil = now + Outage.headStart << min(context.outage.failureCount, 3)
+        guard context.fires(.failedLeaderSitsOut) else { return }
+        context.outage.sitsOutUntil =
+            now + FailoverTimes.sitOut(failures: context.outage.failureCount)
         context.outage.failureCount += 1
     }
 
@@ -75,7 +58,7 @@ extension QuorumPeer {
             let isUrgent = context.outage.cutOffAt != nil || context.heldEpoch != nil
             if isUrgent, context.outage.awaitedLeader != leader {
                 context.outage.awaitedLeader = leader
-                context.outage.redialAt = context.now + Outage.redialDelay
+                context.outage.redialAt = context.now + FailoverTimes.leaderRedial
             }
             context.outage.othersServeSince = context.outage.othersServeSince ?? context.now
         } else if election.hearsQuorum(context) {
@@ -84,9 +67,9 @@ extension QuorumPeer {
         guard let since = context.outage.cutOffAt, !context.outage.hasHeardVoter else { return }
         context.outage.hasHeardVoter = true
         // The network is back, but TCP can wait for seconds before it repeats the votes on other links.
-        guard context.now - since >= settings.leaderTimeout, election.decision == nil else {
-            return
-        }
+        guard context.now - since >= context.times.silentLink, election.decision == nil,
+            context.fires(.votersRedialed)
+        else { return }
         for voter in context.everyVoter where voter != server && voter != settings.myID {
             mesh.reconnect(voter, &context)
         }
@@ -98,8 +81,8 @@ extension QuorumPeer {
     mutating func redialLeaderIfDue() {
         guard let time = context.outage.redialAt, context.now >= time else { return }
         context.outage.redialAt = nil
-        guard activity == .electing, election.decision == nil, !Mutant.stuckLinkKept.isOn,
-            let leader = election.leaderOfOthers(context)
+        guard activity == .electing, election.decision == nil,
+            let leader = election.leaderOfOthers(context), context.fires(.leaderRedialed)
         else { return }
         mesh.reconnect(leader, &context)
     }
@@ -110,29 +93,31 @@ extension QuorumPeer {
     package var prospect: Prospect {
         mutating get {
             let (outage, disk) = (context.outage, context.health.disk)
-            if outage.wasUnheard {
-                return .hopeless(
-                    from: outage.leftAt, reason: "the leader does not hear this server")
+            if outage.wasUnheard, context.has(.unheardServer) {
+                return .hopeless(from: outage.leftAt, .unheardServer, .leaderDoesNotHear)
             }
-            // A new epoch takes several syncs, during which the server cannot release its clients.
-            if disk.usual(now: context.now) >= 500 {
-                return .hopeless(from: outage.leftAt, reason: "the disk of this server is slow")
+            // During the syncs of a new epoch, the server could not release its clients.
+            if disk.usual(now: context.now) >= FailoverTimes.syncTooSlowToJoin,
+                context.has(.slowDisk)
+            {
+                return .hopeless(from: outage.leftAt, .slowDisk, .diskSlow)
             }
-            if activity == .flushing, let since = disk.openSince {
-                // After a pause of the process, the end of the sync may not be reported yet.
-                let time = max(since + 1000, outage.leftAt + 50)
-                return .hopeless(from: time, reason: "the disk of this server hangs")
+            if activity == .flushing, let since = disk.openSince, context.has(.hungDisk) {
+                let time = max(
+                    since + FailoverTimes.hungSync, outage.leftAt + FailoverTimes.syncReport)
+                return .hopeless(from: time, .hungDisk, .diskHangs)
             }
-            if let since = outage.othersServeSince, !Mutant.cutOffServerHolds.isOn {
-                guard activity == .electing else { return .poor(since: since) }
-                return .hopeless(
-                    from: max(since, outage.leftAt) + Outage.redialDelay
-                        + max(400, settings.leaderTimeout),
-                    reason: "this server cannot reach the leader of the others")
+            if let since = outage.othersServeSince {
+                if activity == .electing, context.has(.unreachableLeader) {
+                    let time = max(since, outage.leftAt) + context.times.unreachableLeader
+                    return .hopeless(from: time, .unreachableLeader, .leaderUnreachable)
+                }
+                if context.has(.slowCatchUp) { return .poor(since: since, .slowCatchUp) }
             }
             let reachable = Set(context.everyVoter).subtracting(election.unreachable)
             let isAlone = activity == .electing && !context.isQuorum(reachable)
-            return isAlone ? .poor(since: outage.leftAt) : .open
+            return isAlone && context.has(.noMajority)
+                ? .poor(since: outage.leftAt, .noMajority) : .open
         }
     }
 }

@@ -107,7 +107,7 @@ extension Replica {
     private func rollOver() -> Bool {
         guard role == .standalone else {
             peer?.endLeadership(
-                "the zxids of this epoch are used up", now: now.monotonicMilliseconds)
+                .noZxidLeft, now: now.monotonicMilliseconds)
             return false
         }
         writes.lastZxid = writes.lastZxid.epoch.next.start

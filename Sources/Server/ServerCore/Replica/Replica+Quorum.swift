@@ -93,7 +93,9 @@ extension Replica {
 
     /// Records that the driver's timer has fired `delay` milliseconds late.
     package func timerFired(lateBy delay: Int64, _ now: Moment) {
-        if delay >= 500 { peer?.stalled(for: delay, now: now.monotonicMilliseconds) }
+        if delay >= FailoverTimes.stall {
+            peer?.stalled(for: delay, now: now.monotonicMilliseconds)
+        }
     }
 
     /// Does everything that is due at this time.

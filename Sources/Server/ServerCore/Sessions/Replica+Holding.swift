@@ -2,7 +2,7 @@ import AviaryJute
 import AviaryMutants
 import AviaryRecords
 import DequeModule
-import Quorum
+package import Quorum
 
 // Connections outlive the leader. Without one, the server takes no request from them. The next leader's
 // history then fires their watches, and answers the writes that have survived. The other writes can
@@ -10,9 +10,6 @@ import Quorum
 
 /// What a server needs to hold its connections between two leaders; times are monotonic milliseconds.
 struct ConnectionHold {
-    /// The longest hold with a poor prospect: the clients must get time to find another server.
-    static let patience: Int64 = 3000
-
     /// Whether the connections wait for a leader now.
     var isActive = false
     /// The epoch in which this server has served last; nil if that leader has not logged moves.
@@ -29,6 +26,9 @@ struct ConnectionHold {
 }
 
 extension Replica {
+    /// Lets a simulation count the rules of failover, or switch some off.
+    package func takePart(in trial: RuleTrial) { peer?.takePart(in: trial) }
+
     // MARK: The leader is gone
 
     /// Holds the connections that can outlive the leader, and closes the others.
@@ -57,48 +57,34 @@ extension Replica {
     /// Another leader may count their timeouts already, and each client needs time to find it.
     func checkHold() {
         let time = now.monotonicMilliseconds
-        hold.prospect = peer?.prospect ?? .open
-        // Apache ZooKeeper keeps its clients through an outage of `syncLimit` ticks.
-        let syncTime = settings.quorum.map { $0.tickTime * $0.syncLimit } ?? 0
-        hold.nextCheck = stopwatch.roleSince + max(ConnectionHold.patience, syncTime)
-        var poorSince: Int64?
-        switch hold.prospect {
-        case .open: break
-        case .poor(let since):
-            poorSince = since
-            hold.nextCheck = min(hold.nextCheck, since + ConnectionHold.patience)
-        case .hopeless(let from, let reason):
-            guard time < from else { return giveUpHold(reason) }
-            hold.nextCheck = min(hold.nextCheck, from)
-        }
-        guard time < hold.nextCheck else { return giveUpHold("there is no new leader yet") }
+        guard let limits = peer?.holdLimits else { return giveUpHold(.noLeaderYet) }
+        let all = limits.releaseOfAll(start: stopwatch.roleSince)
+        (hold.prospect, hold.nextCheck) = (limits.prospect, all.time)
+        if limits.fires(all, now: time) { return giveUpHold(all.reason) }
         for connection in clients.sorted where connection.state == .established {
-            let timeout = Int64(connection.timeout)
-            let end = min(hold.heardAt + timeout / 2, poorSince.map { $0 + timeout / 4 } ?? .max)
-            if end > time {
-                hold.nextCheck = min(hold.nextCheck, end)
-            } else {
-                logClosing(
-                    connection, "hold",
-                    "there is no leader, and its session timeout is too short to wait")
+            let own = limits.release(session: Int64(connection.timeout), heardAt: hold.heardAt)
+            if limits.fires(own, now: time) {
+                logClosing(connection, "hold", own.reason.text)
                 close(connection)
+            } else {
+                hold.nextCheck = min(hold.nextCheck, own.time)
             }
         }
     }
 
     /// Closes all held connections.
-    func giveUpHold(_ reason: String) {
+    func giveUpHold(_ reason: EndReason) {
         guard hold.isActive else { return }
         (hold.isActive, hold.nextCheck) = (false, .max)
         peer?.holdConnections(of: nil)
         let count = clients.unordered.count { $0.state == .established }
-        if count > 0 { log(.info, "Client connections closed, because \(reason): \(count)") }
+        if count > 0 { log(.info, "Client connections closed, because \(reason.text): \(count)") }
         closeAllSessions()
     }
 
     /// Handles a tree that changes without events and results.
     func treeWillBeReplaced() {
-        if !Mutant.keptThroughSnapshot.isOn { giveUpHold("this server loads its data again") }
+        if !Mutant.keptThroughSnapshot.isOn { giveUpHold(.dataReloaded) }
     }
 
     // MARK: The next leader
@@ -108,8 +94,8 @@ extension Replica {
         if let epoch = hold.epoch, peer?.continues(epoch) == true { return }
         giveUpHold(
             peer?.epochOfLoggedMoves == nil
-                ? "the new leader does not keep connections"
-                : "this server cannot tell what has happened to their requests")
+                ? .leaderKeepsNoConnections
+                : .requestsUncertain)
     }
 
     /// Answers the requests before a write that has survived, because its transaction is applied next.
@@ -130,14 +116,14 @@ extension Replica {
     func endHold() {
         defer { outlived.count(applicationCount) }
         requireSuccessor()
-        if !isServing { giveUpHold("a leader serves no clients") }
+        if !isServing { giveUpHold(.leaderServesNobody) }
         let wasActive = hold.isActive
         hold = ConnectionHold(
             epoch: settings.keepsConnections ? peer?.epochOfLoggedMoves : nil,
             hadExtendedWrites: leaderResolvesExtendedWrites, heardAt: now.monotonicMilliseconds)
         guard wasActive else { return }
         peer?.holdConnections(of: nil)
-        hold.othersHoldUntil = now.monotonicMilliseconds + ConnectionHold.patience
+        hold.othersHoldUntil = now.monotonicMilliseconds + FailoverTimes.shortHold
         let kept = clients.sorted.filter { $0.state == .established && adopt($0) }
         // The commit of an ephemeral znode confirms a lease only if the touch came first.
         peer?.reportTouches()

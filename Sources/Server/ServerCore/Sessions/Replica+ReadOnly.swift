@@ -1,5 +1,6 @@
 import AviaryRecords
 import Configuration
+import Quorum
 
 // Read-only mode (`readonlymode.enabled`): a server without a quorum serves reads to clients that
 // accept stale data.
@@ -24,7 +25,7 @@ extension Replica {
         let hasBegun = leaderless.beginReadOnlyMode(
             isLooking: role == .looking && former.label == nil, now: now.monotonicMilliseconds)
         guard hasBegun else { return }
-        giveUpHold("read-only mode begins")
+        giveUpHold(.readOnly)
         log(.info, "READ-ONLY: there is no quorum. Clients can read data up to zxid \(lastZxid)")
     }
 

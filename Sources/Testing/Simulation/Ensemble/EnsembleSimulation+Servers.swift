@@ -47,6 +47,7 @@ extension EnsembleSimulation {
             network.listen(host: host, port: EnsembleSimulation.electionPort, true)
             network.listen(host: host, port: EnsembleSimulation.clientPort, true)
             replica.start(moment(host))
+            replica.takePart(in: trial)
             let takesSnapshot =
                 snapshotsAtStart && random.chance(1, in: 2) || server.takesSnapshotAtStart
             server.takesSnapshotAtStart = false

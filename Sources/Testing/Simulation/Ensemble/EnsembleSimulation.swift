@@ -58,6 +58,7 @@ package final class EnsembleSimulation {
     /// faults.
     let powerGoesAt: CrashPoint?
     let limits: RunLimits
+    lazy var trial = RuleTrial(without: Set(limits.absentRules))
     var schedule: FaultSchedule
     var lastWord: CrashAfterPacket?
     /// A client's end of a connection whose server crashes as soon as it has answered.

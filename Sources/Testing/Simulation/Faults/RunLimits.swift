@@ -1,3 +1,5 @@
+package import Quorum
+
 /// The parts of a run that are left out.
 ///
 /// They show which parts a failure needs.
@@ -12,6 +14,8 @@ package struct RunLimits: Equatable, Sendable, CustomStringConvertible {
     package var operationCountMax: Int?
     /// Whether servers may crash between two effects of one event.
     package var hasSuddenDeaths = true
+    /// The rules of failover that whole servers lack.
+    package var absentRules: [FailoverRule] = []
 
     /// Creates limits that leave nothing out.
     package init() {}
@@ -29,6 +33,9 @@ package struct RunLimits: Equatable, Sendable, CustomStringConvertible {
                 guard let count = Int(value), count >= 0 else { return nil }
                 operationCountMax = count
             case "steady": hasSuddenDeaths = false
+            case "no":
+                guard let rule = FailoverRule(rawValue: String(value)) else { return nil }
+                absentRules.append(rule)
             case "without":
                 guard let numbers = RunLimits.numbers(value) else { return nil }
                 omittedFaults = numbers
@@ -56,6 +63,7 @@ package struct RunLimits: Equatable, Sendable, CustomStringConvertible {
         if !omittedFaults.isEmpty { parts.append("without=" + RunLimits.ranges(omittedFaults)) }
         if let operationCountMax { parts.append("operations=\(operationCountMax)") }
         if !hasSuddenDeaths { parts.append("steady") }
+        parts += absentRules.map { "no=\($0)" }
         return parts.joined(separator: ",")
     }
 

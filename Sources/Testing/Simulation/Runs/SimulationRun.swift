@@ -1,3 +1,5 @@
+package import Quorum
+
 /// One run of a simulation, and its result.
 package struct SimulationRun: Sendable {
     /// The kinds of simulations.
@@ -44,6 +46,8 @@ package struct SimulationRun: Sendable {
         package var counts: [String: Int]
         /// The crash points at which the power of a disk failed, and how often.
         package var powerLosses: [CrashPoint: Int] = [:]
+        /// The rules of failover that have fired.
+        package var rules: Set<FailoverRule> = []
 
         /// The part of the failure that identifies its cause.
         ///
@@ -102,7 +106,8 @@ package struct SimulationRun: Sendable {
             return Report(
                 failure: failure, elapsed: simulation.elapsed, faults: simulation.faults,
                 digest: simulation.digest, operationCount: simulation.operationCount,
-                counts: simulation.counts, powerLosses: simulation.powerLosses)
+                counts: simulation.counts, powerLosses: simulation.powerLosses,
+                rules: Set(simulation.trial.counts.keys))
         }
     }
 }
