@@ -36,6 +36,13 @@ struct CertificateTrust: Sendable {
     func refusal(
         of shown: [NIOSSLCertificate], as purpose: Purpose, checksHost: Bool = true, now: Int64
     ) async -> String? {
+        blockingRefusal(of: shown, as: purpose, checksHost: checksHost, now: now)
+    }
+
+    /// The same, on the caller's thread.
+    func blockingRefusal(
+        of shown: [NIOSSLCertificate], as purpose: Purpose, checksHost: Bool = true, now: Int64
+    ) -> String? {
         guard let first = shown.first, let bytes = try? first.toDERBytes() else {
             return "it shows no certificate"
         }

@@ -16,6 +16,6 @@ package struct FuzzTarget: Sendable {
     /// All parsers of input from outside.
     package static let all: [FuzzTarget] = [
         clientFrames, quorumPackets, learnerPackets, observerPackets, electionMessages, peerLogins,
-        log, snapshot, zooCfg, yaml, logins, commandBody,
+        log, snapshot, zooCfg, yaml, logins, commandBody, certificates,
     ]
 }
