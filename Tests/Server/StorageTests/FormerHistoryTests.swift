@@ -70,6 +70,15 @@ struct FormerHistoryTests {
         #expect(try disk.directories.truncateHistory(to: Zxid(2), in: files) == .needsSnapshot)
     }
 
+    @Test func `a log that only has the name of a former one is cut`() throws {
+        _ = try disk.directories.truncateHistory(to: Zxid(10), in: files)
+        try disk.writeLog(11...15)
+        _ = try disk.directories.truncateHistory(to: Zxid(13), in: files)
+        #expect(try logged(in: disk.directories.logs) == zxids(1...13))
+        #expect(
+            try Set(histories.map { try logged(in: $0.logs) }) == [zxids(5...12), zxids(5...15)])
+    }
+
     @Test(arguments: 0..<3 as Range<UInt64>, [true, false])
     func `after a loss of power at any change, one place has the whole history`(
         seed: UInt64, isCut: Bool

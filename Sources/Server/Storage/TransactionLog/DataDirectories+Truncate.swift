@@ -73,9 +73,13 @@ extension DataDirectories {
         _ end: LogEnd, _ logFiles: [DataFile], in fileSystem: any FileSystem
     ) throws(StorageError) -> Bool {
         guard !logFiles.contains(where: { $0.name == end.name }) else { return false }
-        for history in try FormerHistory.list(self, in: fileSystem)
-        where try fileSystem.exists(history.logs + end.source.dropFirst(logs.count)) {
-            return Mutant.sharedLogCut.isOn
+        let size = try fileSystem.size(of: end.source)
+        for history in try FormerHistory.list(self, in: fileSystem) {
+            // After a cut within an epoch, the next log has the name of the end that was set aside.
+            let kept = history.logs + end.source.dropFirst(logs.count)
+            if try fileSystem.exists(kept), try fileSystem.size(of: kept) == size {
+                return Mutant.sharedLogCut.isOn
+            }
         }
         return true
     }
