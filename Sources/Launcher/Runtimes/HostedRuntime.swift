@@ -227,7 +227,15 @@ final class HostedRuntime: ChangeRuntime {
         // A paused server has not failed: its settings and its binary are not the reason.
         guard let server = files(of: id), !server.isPaused else { return nil }
         // Read the log first: the restart with the old settings writes other lines.
-        let account = server.account(of: server.server.binary ?? "it")
+        var account = server.account(of: server.server.binary ?? "it")
+        // Without an admin port, a server behind a firewall looks like one that does not catch up.
+        if ServerProcess(server).pid != nil,
+            let failure = Probe.examine([server.clientPlace]).first?.failure,
+            [.down, .unreachable].contains(failure.kind) || failure == .late
+        {
+            account =
+                "\(account). This machine cannot reach its client port, \(server.clientPlace.text) (\(failure.description))"
+        }
         do {
             var old = try ManagedEnsemble(record, in: folder, binary: binary)
             guard let before = old.servers.first(where: { $0.server.id == id.number }),

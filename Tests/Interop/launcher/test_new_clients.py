@@ -138,7 +138,8 @@ def test_changes_that_shut_clients_out_go_back_with_tls(runtime: str, request: p
         code, _, err = world.type("apply", world.file, "--accept-outage", "--timeout", 30)
         assert code == 1 and result in err, err
         world.write_spec()
-        world.follow_advice(err)
+        if "apply --abandon" in err:
+            world.do("apply", "--abandon")
         world.check()
     try:
         world.begin()
@@ -148,7 +149,8 @@ def test_changes_that_shut_clients_out_go_back_with_tls(runtime: str, request: p
         new = {"id": 4, "ports": {"client": blocked}} | ({"host": hosts.address(4)} if hosts else {})
         with firewall([blocked], chain="OUTPUT"):
             fails({"servers": [servers[0] | {"ports": {"client": blocked}}, *servers[1:]]}, "It serves at its old address again")
-            fails({"servers": [*servers, new]}, "It is stopped")
+            # A container publishes no admin port, so the launcher sees nothing of this server.
+            fails({"servers": [*servers, new]}, "cannot reach its client port" if runtime == "docker" else "It is stopped")
     finally:
         world.end()
 

@@ -586,7 +586,7 @@ def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project, o
     require_silent_doctor(ensemble)
     first = up(new, dynamic)
     [found] = [each for each in json.loads(first.exec("sh", "-c", "aviary doctor --json 2>/dev/null; true")) if "has no effect" in each["text"]]
-    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log()
+    assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log
     assert "take reconfigEnabled out of ZOO_CFG_EXTRA" in found["remedy"] and "only one server with each edit" in found["remedy"]
     for count in (old, 4, new):
         first = up(count, {})
