@@ -79,6 +79,15 @@ struct FormerHistoryTests {
             try Set(histories.map { try logged(in: $0.logs) }) == [zxids(5...12), zxids(5...15)])
     }
 
+    @Test func `so is one that also has its size, as preallocated logs do`() throws {
+        _ = try disk.directories.truncateHistory(to: Zxid(8), in: files)
+        try disk.writeLog(9...15)
+        for folder in try histories.map(\.logs) + [disk.directories.logs] {
+            try files.open(folder + "/log.9", .update).truncate(to: 4096)
+        }
+        #expect(try disk.directories.truncateHistory(to: Zxid(13), in: files) != .needsSnapshot)
+    }
+
     @Test(arguments: 0..<3 as Range<UInt64>, [true, false])
     func `after a loss of power at any change, one place has the whole history`(
         seed: UInt64, isCut: Bool

@@ -73,11 +73,17 @@ extension DataDirectories {
         _ end: LogEnd, _ logFiles: [DataFile], in fileSystem: any FileSystem
     ) throws(StorageError) -> Bool {
         guard !logFiles.contains(where: { $0.name == end.name }) else { return false }
-        let size = try fileSystem.size(of: end.source)
+        func firstRecord(in path: String) throws(StorageError) -> [UInt8] {
+            try fileSystem.open(path, .read).read(at: end.bytes.lowerBound, count: 64)
+        }
         for history in try FormerHistory.list(self, in: fileSystem) {
-            // After a cut within an epoch, the next log has the name of the end that was set aside.
+            // After a cut within an epoch, the next log has the name of one that was set aside. Not every
+            // file system shows hard links, but the same file has the same size and bytes.
             let kept = history.logs + end.source.dropFirst(logs.count)
-            if try fileSystem.exists(kept), try fileSystem.size(of: kept) == size {
+            if try fileSystem.exists(kept),
+                try fileSystem.size(of: kept) == fileSystem.size(of: end.source),
+                try firstRecord(in: kept) == firstRecord(in: end.source)
+            {
                 return Mutant.sharedLogCut.isOn
             }
         }
