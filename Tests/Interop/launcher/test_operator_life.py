@@ -6,7 +6,7 @@ import pytest
 
 from harness.hosts import Hosts
 from harness.life.members import BAD_HOST, Walk
-from harness.life.slips import wrong_current_ensemble, wrong_folder, wrong_order
+from harness.life.slips import purge_and_undo, start_trial, wrong_current_ensemble, wrong_folder, wrong_order
 from harness.life.steps import complete_backup, cure, go_back, live, restore, use_standby
 from harness.life.world import World
 
@@ -49,6 +49,22 @@ def test_slips(runtime: str, request: pytest.FixtureRequest, tmp_path: pathlib.P
             step(world)
             world.check()
         complete_backup(world)
+    finally:
+        world.end()
+
+
+def test_a_restore_after_the_undo_of_a_purge_takes_the_newest_backup(tmp_path: pathlib.Path) -> None:
+    world = World(0, "process", tmp_path, None, None)
+    world.spec |= {"backup": {"folder": str(world.backup)}}
+    try:
+        world.begin()
+        complete_backup(world)
+        start_trial(world)
+        purge_and_undo(world, str(world.file), restarts=True)
+        world.check()
+        assert list(world.backup.glob("earlier-*"))
+        restore(world)
+        world.check()
     finally:
         world.end()
 

@@ -50,6 +50,8 @@ struct MeantBackup {
         guard !all.isEmpty else { return nil }
         let own = all.filter { found?.state.identities.contains(owner(of: $0) ?? "") == true }
         let choice = choice(for: present(for: found))
+        // After the undo of a purge, the young backup continues an earlier one of the same ensemble.
+        if choice == .ask, !own.isEmpty { return nil }
         guard choice != .present,
             let path = (choice == .earlierOfEnsemble ? own : own + all).first(where: hasZnodes)
         else { return nil }
