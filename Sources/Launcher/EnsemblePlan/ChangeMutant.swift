@@ -42,6 +42,8 @@ package enum ChangeMutant: CaseIterable, Sendable {
     case clientsUntried
     /// A change fails for clients that did not work before either.
     case oldFaultBlamed
+    /// A server that got a harmful setting before the first step counts as broken before.
+    case earlyHarmExcused
     /// A roll restarts a server while the clients of the last one look for another.
     case rollOutrunsClients
 

@@ -43,13 +43,23 @@ extension Reconciler {
     func noteClients(before view: EnsembleView) async {
         guard clients.before == nil, settings.triesClients else { return }
         let serving = view.synced.filter { view.committed?.member($0) != nil }
-        let found = await runtime.tryClients(at: serving.sorted(), view)
-        (clients.before, clients.due) = (found, clients.due.subtracting(serving))
+        var found = await runtime.tryClients(at: serving.sorted(), view)
+        clients.due.subtract(serving)
+        // A server that was down has started with the new settings, or the change was interrupted.
+        for id in runtime.serversWithNewSettings(view) where !ChangeMutant.earlyHarmExcused.isOn {
+            guard case .dropped? = found[id] else { continue }
+            found[id] = nil
+            clients.due.insert(id)
+        }
+        clients.before = found
         tellLimit(found)
     }
 
     /// Tries a new client at the servers that steps have touched; returns false to try again.
     func areClientsServed(_ view: EnsembleView, _ goal: ChangeGoal) async throws -> Bool {
+        if clients.before == nil, !runtime.serversWithNewSettings(view).isEmpty {
+            await noteClients(before: view)
+        }
         // No client is told an interim port.
         let ids = clients.due.sorted().filter { id in
             let port = goal.members.member(id)?.client?.port

@@ -21,6 +21,9 @@ package protocol ServerRuntime: AnyObject {
     /// Opens a new session at the client address of each server, and uses it; empty if it cannot.
     func tryClients(at ids: [ServerID], _ view: EnsembleView) async -> [ServerID: ClientAccess]
 
+    /// Returns the servers that already run with settings which only the open change has.
+    func serversWithNewSettings(_ view: EnsembleView) -> Set<ServerID>
+
     /// Whether a change may go on without a member that was down before, and does not come back.
     var mayLeaveBehind: Bool { get }
 
@@ -56,6 +59,8 @@ extension ServerRuntime {
     package func tryClients(at ids: [ServerID], _ view: EnsembleView) -> [ServerID: ClientAccess] {
         [:]
     }
+
+    package func serversWithNewSettings(_ view: EnsembleView) -> Set<ServerID> { [] }
 
     package var mayLeaveBehind: Bool { false }
 

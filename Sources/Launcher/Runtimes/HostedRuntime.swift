@@ -95,6 +95,16 @@ final class HostedRuntime: ChangeRuntime {
         return Dictionary(zip(chosen.map(\.0), found)) { first, _ in first }
     }
 
+    func serversWithNewSettings(_ view: EnsembleView) -> Set<ServerID> {
+        guard let old = try? ManagedEnsemble(record, in: folder, binary: binary).servers,
+            let new = try? ensemble().servers
+        else { return [] }
+        let changed = zip(old, new).filter { $0.stamp != $1.stamp }.map {
+            ServerID(Int64($1.server.id))
+        }
+        return Set(changed.filter { view.isSynced($0) && view.server($0)?.isCurrent == true })
+    }
+
     func observe(committed: Membership?) -> EnsembleView {
         ProcessEnding.reap()
         return EnsembleObserver(state: store.state).observe(

@@ -4,6 +4,7 @@ import contextlib
 import json
 import pathlib
 import random
+import signal
 import struct
 import subprocess
 import time
@@ -17,6 +18,7 @@ from harness.hosts import Hosts
 from harness.launcher import Launcher, aviary  # noqa: F401  (a fixture)
 from harness.life.world import World
 from harness.ssh import write_spec
+from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(300)]
 
@@ -65,6 +67,24 @@ def test_a_setting_in_the_wrong_unit_goes_back(aviary: Launcher) -> None:  # noq
     aviary.do("apply", "--abandon")
     aviary.ready()
     assert all(map(serves, ports)) and not findings(aviary, "clients-shut-out")
+
+
+@pytest.mark.parametrize("before", ["a stopped server", "an interruption"])
+def test_a_server_that_has_the_setting_before_the_first_step_goes_back(aviary: Launcher, before: str) -> None:  # noqa: F811
+    ports = free_ports()
+    aviary.do("up", spec(aviary, ports), "--detach")
+    harmful = spec(aviary, ports, **{"jute.maxbuffer": 4})
+    if before == "a stopped server":
+        aviary.do("stop", aviary.one("follower"))
+    else:
+        change = aviary.begin("apply", harmful)
+        eventually(lambda: not all(map(serves, ports)), 60, "the first restart")
+        change.send_signal(signal.SIGINT)
+        change.communicate(timeout=60)
+    code, _, err = aviary("apply", harmful, "--timeout", 20)
+    assert code == 1 and "runs again with its old settings" in err and "] restart" not in err, err
+    aviary.ready()
+    assert all(map(serves, ports))
 
 
 def test_the_doctor_tries_a_new_client(aviary: Launcher) -> None:  # noqa: F811

@@ -26,7 +26,7 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     var areSettingsFatal = false
     /// Whether each server that restarts drops all new clients.
     var areSettingsHarmful = false
-    private var harmed: Set<ServerID> = []
+    var harmed: Set<ServerID> = []
     /// The client ports that a firewall blocks.
     var blockedPorts: Set<UInt16> = []
     /// Whether the launcher reaches no client port, whatever clients do.
@@ -84,8 +84,11 @@ final class FakeEnsemble: ServerRuntime, EnsembleStore, AdminSession, LauncherCl
     func tryClients(at ids: [ServerID], _ view: EnsembleView) -> [ServerID: ClientAccess] {
         ids.reduce(into: [:]) {
             $0[$1] = isLauncherCutOff || shutOut.contains($1) ? .unreached("no answer") : .works
+            if harmed.contains($1), !isLauncherCutOff { $0[$1] = .dropped("no session") }
         }
     }
+
+    func serversWithNewSettings(_ view: EnsembleView) -> Set<ServerID> { harmed }
 
     private func letHostDie() {
         guard let (id, count) = dying, deeds.count >= count else { return }

@@ -11,6 +11,7 @@ extension MemberWalk {
     mutating func tryClients() async throws {
         guard (healthy.count - 1) * 2 > voterCount else { return }
         try await harm()
+        try await continueHarm()
         try await moveBehindFirewall()
         try await rollWithClients()
         if (healthy.count - 2) * 2 > voterCount { try await loseHostInRoll() }
@@ -41,6 +42,17 @@ extension MemberWalk {
         try check(failure != nil && ensemble.shutOut.isEmpty, "a server stays closed to clients")
         try check(
             ensemble.deeds.count { $0.hasPrefix("restart") } == 1, "a second server was touched")
+    }
+
+    private mutating func continueHarm() async throws {
+        let ensemble = try outdated("the same change continues after an interruption")
+        guard let first = ensemble.view.synced.min() else { return }
+        (ensemble.areSettingsHarmful, ensemble.harmed) = (true, [first])
+        ensemble.view.update(first) { $0.isCurrent = true }
+        let failure = await run(ensemble, to: try record.membership())
+        try check(failure != nil && ensemble.shutOut.isEmpty, "a server stays closed to clients")
+        try check(
+            !ensemble.deeds.contains { $0.hasPrefix("restart") }, "a second server was touched")
     }
 
     private mutating func moveBehindFirewall() async throws {
