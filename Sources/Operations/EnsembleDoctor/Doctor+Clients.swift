@@ -6,6 +6,7 @@ import EnsemblePlan
 package import Ensembles
 import Messages
 import ServerHosts
+import ServerProbes
 import Specs
 
 extension Doctor {
@@ -62,6 +63,27 @@ extension Doctor {
                     "server \(id) serves no new client: \(reason). Without such servers, \(rest)",
                     remedy: cure)
             }
+        }
+    }
+
+    /// The same for servers that another tool starts, which the doctor knows by their client ports.
+    static func externalClients(_ facts: DoctorFacts) async -> [Finding] {
+        var suspects = facts.servers.filter {
+            !facts.isInPod && ![nil, "read-only"].contains($0.mode)
+        }
+        .map { (id: $0.id, place: ProbeAddress(host: $0.host, port: $0.port), reason: "") }
+        // An election or a restart can end one attempt.
+        for _ in 0..<2 where !suspects.isEmpty {
+            suspects = zip(suspects, await ClientAccess.tried(at: suspects.map(\.place))).compactMap
+            {
+                if case .dropped(let reason) = $1 { ($0.id, $0.place, reason) } else { nil }
+            }
+        }
+        return suspects.map { id, _, reason in
+            Finding(
+                "clients-shut-out", .error, server: id,
+                "server \(id) serves no new client: \(reason)",
+                remedy: "# its log names the limit, such as jute.maxbuffer or maxClientCnxns")
         }
     }
 

@@ -63,7 +63,7 @@ extension Doctor {
         for index in facts.wanted.members.indices where isAddress {
             facts.wanted.members[index].client = nil
         }
-        return examine(facts)
+        return await examine(facts) + externalClients(facts)
     }
 
     /// Reads the members as a client does; `conf` is closed on most servers.

@@ -2,6 +2,7 @@
 import pathlib
 import re
 import shlex
+import shutil
 from collections.abc import Callable
 
 import pytest
@@ -138,3 +139,13 @@ def test_every_command_says_where_a_server_runs(machines: Hosts, aviary: Launche
     aviary.do(*shlex.split(re.search("To move it back: aviary (.*)", said(aviary, "status"))[1]))
     assert hosts_of_members(machines, 2) == {1: 1, 3: 3, 5: 2}
     assert "already matches" in aviary.do("plan", path) and "entry" not in said(aviary, "doctor")
+
+
+def test_recover_takes_hosts_and_entries(machines: Hosts, aviary: Launcher, tmp_path: pathlib.Path) -> None:
+    aviary.do("up", write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), "--detach")
+    aviary.do("replace", 2, "--host", machines.address(4))
+    aviary.do("down", "orders")
+    for server in (3, 4):
+        shutil.rmtree(machines.state(server) / f"orders/{server}")
+    assert aviary.do("recover", "--plan", "--lost", f"2,{machines.address(3)}") == aviary.do("recover", "--plan", "--lost", "3,4")
+    assert aviary("recover", "--plan", "--lost", "zk.invalid")[0] == 64

@@ -70,6 +70,24 @@ def test_a_server_may_list_itself_with_a_wildcard(start: Start, tmp_path: pathli
         assert json.loads(said(tmp_path, "doctor", tmp_path / f"{own}/zoo.cfg", "--json")) == []
 
 
+def test_the_doctor_tries_a_client_at_a_server_that_another_tool_starts(start: Start, tmp_path: pathlib.Path) -> None:
+    port = places.free_port()
+    start("1", 1, f"clientPort={port}\njute.maxbuffer=4\n")
+    eventually(lambda: said(tmp_path, "status", tmp_path / "1/zoo.cfg"), 30, "the start")
+    assert "serves no new client" in said(tmp_path, "doctor", tmp_path / "1/zoo.cfg", code=1)
+
+
+def test_a_roll_takes_a_host_that_is_in_no_record(start: Start, tmp_path: pathlib.Path) -> None:
+    ports = {number: places.free_port() for number in (1, 2, 3)}
+    lines = "".join(f"server.{number}=127.0.0.1{number}:{places.free_port()}:{places.free_port()};{port}\n" for number, port in ports.items())
+    for number in ports:
+        start(str(number), number, lines)
+    for number, port in ports.items():
+        members(f"127.0.0.1{number}:{port}")
+    shown = said(tmp_path, "roll", tmp_path / "1/zoo.cfg", "127.0.0.12", "--restart", "false", code=1)
+    assert "restart server 2" in shown, shown
+
+
 @pytest.mark.parametrize("role", ["observer", "participant"])
 def test_one_of_two_joiners_with_one_id_is_refused(start: Start, tmp_path: pathlib.Path, role: str) -> None:
     def line(number: int, role: str, port: int) -> str:

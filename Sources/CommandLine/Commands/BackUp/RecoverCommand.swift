@@ -28,7 +28,7 @@ struct RecoverCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The servers whose disks are permanently lost: 2,3.", valueName: "ids"))
+            "The servers whose disks are permanently lost: 2,3, or their hosts.", valueName: "ids"))
     var lost: String?
 
     @Flag(name: .customLong("plan"), help: "Show what may be missing, and change nothing.")
@@ -69,7 +69,10 @@ struct RecoverCommand: AsyncParsableCommand {
     var timeout = 60.0
 
     func validate() throws {
-        guard lostServers != nil else {
+        guard
+            lostServers != nil
+                || data.isEmpty && ensemble.ownServer == nil && !lostWords.contains("")
+        else {
             throw ValidationError("--lost takes the ids of servers, such as 2,3")
         }
         if acceptEmpty {
@@ -89,11 +92,16 @@ struct RecoverCommand: AsyncParsableCommand {
         }
     }
 
-    /// The servers in `lost`; nil if it has other words.
+    private var lostWords: [String] {
+        lost?.split(separator: ",", omittingEmptySubsequences: false).map {
+            String($0.drop { $0 == " " })
+        } ?? []
+    }
+
+    /// The servers in `lost`; nil if it has other words than ids.
     private var lostServers: Set<ServerID>? {
-        let words = (lost ?? "").split(separator: ",", omittingEmptySubsequences: lost == nil)
-        let ids = words.compactMap { Int64($0.drop { $0 == " " }) }
-        return ids.count == words.count ? Set(ids.map { ServerID($0) }) : nil
+        let ids = lostWords.compactMap { Int64($0) }
+        return ids.count == lostWords.count ? Set(ids.map { ServerID($0) }) : nil
     }
 
     func run() async throws {
@@ -123,6 +131,8 @@ struct RecoverCommand: AsyncParsableCommand {
 
     private func recoverEnsemble(_ request: RecoveryRequest) async throws {
         var found = try ensemble.find()
+        var request = request
+        request.lost = Set(try found.state.servers(named: lostWords).map { ServerID(Int64($0)) })
         let name = found.folder.name
         let subject = [JSONValue.Field("ensemble", .string(name))]
         if isOnlyPlanned {

@@ -43,8 +43,14 @@ struct RollCommand: AsyncParsableCommand {
 
     @OptionGroup var options: ChangeOptions
 
-    private var servers: [String] { words.filter(options.ensemble.place.home.isServer) }
-    private var specs: [String] { words.filter { !options.ensemble.place.home.isServer($0) } }
+    private var servers: [String] { words.filter(isServer) }
+    private var specs: [String] { words.filter { !isServer($0) } }
+
+    /// Beside a spec or an address, each other word is a server: its host need be in no record.
+    private func isServer(_ word: String) -> Bool {
+        options.ensemble.place.home.isServer(word)
+            || !EnsembleTarget.isSource(word) && words.contains(where: EnsembleTarget.isSource)
+    }
 
     func validate() throws {
         if image?.hasPrefix("-") ?? false {
