@@ -11,6 +11,7 @@ struct Simulate {
                simulate [--first N] --mutant NAME [SEEDS]
                simulate [--first N] [--seeds N] --power-losses
                simulate [KIND] [--first N] [--seeds N] --digests
+               simulate [--first N] [--seeds N] --rules
                simulate --history DIR TRANSACTIONS
                simulate --serve <FRAMES
         KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files, --repairs,
@@ -23,6 +24,7 @@ struct Simulate {
     private var isShrunk = false
     private var wantsPowerLosses = false
     private var wantsDigests = false
+    private var wantsRules = false
     private var mutant: (name: String, seedCount: Int)?
     /// An empty directory that gets the files of a server, and the number of transactions in them.
     private var history: (directory: String, count: Int)?
@@ -58,6 +60,7 @@ struct Simulate {
             case "--trace": isTraced = true
             case "--shrink": isShrunk = true
             case "--power-losses": wantsPowerLosses = true
+            case "--rules": wantsRules = true
             case "--digests": wantsDigests = true
             case "--peers": campaign.kinds.append(.peers)
             case "--copies": campaign.kinds.append(.copies)
@@ -122,6 +125,10 @@ struct Simulate {
         if wantsPowerLosses {
             let count = campaign.seedCount ?? 400
             return PowerLosses(first: campaign.first, seedCount: count).run() ? 0 : 1
+        }
+        if wantsRules {
+            RuleWorth(first: campaign.first, seedCount: campaign.seedCount ?? 400).run()
+            return 0
         }
         if wantsDigests {
             campaign.printDigests()

@@ -11,7 +11,11 @@ extension EnsembleSimulation {
 
     /// The silence after which the voters of this run replace their leader, in milliseconds; 0 in
     /// runs without heartbeats.
-    var leaderTimeout: Int64 { sickness != nil ? 400 : [0, 100, 300, 300][Int(seed / 3 % 4)] }
+    var leaderTimeout: Int64 {
+        sickness != nil
+            ? [400, 150, 400, 3000, 400, 150, 400][Int(seed / 2 % 7)]
+            : [0, 100, 300, 300][Int(seed / 3 % 4)]
+    }
 
     /// Stops a process for `pause` microseconds.
     ///

@@ -114,6 +114,9 @@ package final class SimulatedNetwork {
     private var blocked: Set<Int> = []
     /// The links that lose large packets.
     private var narrow: Set<Int> = []
+    /// The links that lose a fifth of their packets, and the blocked port of other links.
+    private var lossy: Set<Int> = []
+    private var blockedPorts: [Int: Int] = [:]
     /// The delays of single slow links.
     private var slow: [Int: ClosedRange<Int64>] = [:]
     /// The messages sent since the last call of `takeDepartures`, with their arrival times.
@@ -228,6 +231,14 @@ package final class SimulatedNetwork {
     /// Their connections stay open.
     package func block(from: Int, to: Int) { blocked.insert(from * 64 + to) }
 
+    /// The same for the connections to one port.
+    func block(from: Int, to: Int, port: Int) { blockedPorts[from * 64 + to] = port }
+
+    /// Loses packets from one host to another, which TCP repeats after a pause that doubles.
+    func losePackets(from: Int, to: Int) { lossy.insert(from * 64 + to) }
+
+    var isLossy: Bool { !lossy.isEmpty }
+
     /// Holds back large messages from one host to another, and all that follow on their connections.
     func narrow(from: Int, to: Int) { narrow.insert(from * 64 + to) }
 
@@ -237,7 +248,10 @@ package final class SimulatedNetwork {
     }
 
     /// Whether messages are held back or very slow between some hosts.
-    package var isImpaired: Bool { !blocked.isEmpty || !slow.isEmpty || !narrow.isEmpty }
+    package var isImpaired: Bool {
+        !blocked.isEmpty || !slow.isEmpty || !narrow.isEmpty || !lossy.isEmpty
+            || !blockedPorts.isEmpty
+    }
 
     /// Ends all partitions and slow links, and sends the messages that were held back.
     ///
@@ -245,7 +259,7 @@ package final class SimulatedNetwork {
     package func heal(now: Int64, late: [Int] = []) {
         blocked = []
         slow = [:]
-        narrow = []
+        (narrow, lossy, blockedPorts) = ([], [], [:])
         for number in connections.indices {
             guard let connection = connections[number] else { continue }
             let isLate = late.contains(connection[0].host) && late.contains(connection[1].host)
@@ -283,9 +297,11 @@ package final class SimulatedNetwork {
             connection[end.side].held.append(transit)
             return nil
         }
-        if !blocked.isEmpty || !connection[end.side].held.isEmpty {
+        if !blocked.isEmpty || !blockedPorts.isEmpty || !connection[end.side].held.isEmpty {
             let from = connection[end.opposite.side].host
-            if !connection[end.side].held.isEmpty || blocked.contains(from * 64 + host) {
+            if !connection[end.side].held.isEmpty || blocked.contains(from * 64 + host)
+                || blockedPorts[from * 64 + host] == connection.port
+            {
                 connection[end.side].held.append(transit)
                 return nil
             }
@@ -336,7 +352,12 @@ package final class SimulatedNetwork {
             let (from, to) = (connection[1 - side].host, connection[side].host)
             usual = slow[from * 64 + to] ?? usual
         }
-        let delay = random.number(usual)
+        var delay = random.number(usual)
+        if !lossy.isEmpty, let connection,
+            lossy.contains(connection[1 - side].host * 64 + connection[side].host)
+        {
+            while delay < 1_000_000, random.chance(1, in: 5) { delay += delay + 200_000 }
+        }
         let time = max(now + delay, connection?[side].arrival ?? 0)
         connection?[side].arrival = time
         note(transit, time)

@@ -2,7 +2,7 @@ import AviaryRecords
 import Quorum
 import ServerCore
 
-/// Partial faults, one after another, on servers with the default timeouts.
+/// Partial faults, one or two at a time, on servers with the default `syncLimit`.
 ///
 /// Other runs check that nothing wrong happens. These also check progress: the clients of healthy servers
 /// keep their connections, and are served within a bound. Times are in microseconds.
@@ -11,32 +11,40 @@ final class Sickness {
         case leaderPauses, noNetwork, blipThenLeaderLost, largePacketsVanish, star
         case slowLeader, slowNetwork, followerCutOff, followerUnheard, linkReset, diskHangs
         case moveUnderWrites, moveOffSlowDisk, flippedBit
+        case leaderStutters, moveToHungDisk, oneFault, twoFaults, manyEphemerals
     }
 
+    /// Pairs of faults have the most variants. A large tree takes long, so few seeds begin with it.
+    private static let episodes =
+        Episode.allCases.filter { $0 != .manyEphemerals } + [.oneFault]
+        + repeatElement(.twoFaults, count: 5)
+
     /// What the clients may notice of an episode.
-    private struct Bounds {
+    struct Bounds {
         /// The longest wait at a healthy server.
         var wait: Int64
-        var sick: Int?
+        var sick: [Int] = []
         /// The longest wait at the sick server.
         var sickWait: Int64 = 0
         /// Whether the sick server may release its clients.
         var releases = false
+        /// Whether healthy servers may do that too; FAULTS.md names this limit.
+        var allRelease = false
         /// Whether there must be a new epoch, or must be none; nil if both are right.
         var elects: Bool?
     }
 
-    private static let second: Int64 = 1_000_000
+    static let second: Int64 = 1_000_000
     /// The byte of which the data to damage consists.
     private static let mark: UInt8 = 0x5A
 
-    private unowned let ensemble: EnsembleSimulation
-    private var random: SeededGenerator
+    unowned let ensemble: EnsembleSimulation
+    var random: SeededGenerator
     let writers: [SteadyWriter]
-    /// The time for a failover.
-    ///
-    /// It grows after a pause of a leader, which the followers remember.
-    private var failover = Sickness.second
+    /// Whether followers may remember a pause of a leader.
+    private var isLimitRaised = false
+    /// The faults of the present episode, for the text of a failure.
+    var details = ""
     /// The server that has got a wrong byte in this run.
     private(set) var damaged: Int?
     /// The same server, until its tree must be right again.
@@ -49,18 +57,30 @@ final class Sickness {
         self.writers = ensemble.membership.voters.indices.map { SteadyWriter(ensemble, home: $0) }
     }
 
-    private var voters: [Int] { Array(writers.indices) }
+    var voters: [Int] { Array(writers.indices) }
+
+    /// The leader timeout, in milliseconds.
+    var timeout: Int64 { ensemble.leaderTimeout }
+
+    /// The time for a failover: the longest silence limit, and an election.
+    var failover: Int64 {
+        (min(10_000, isLimitRaised ? 4 * timeout : timeout * 3 / 2) + 400) * 1000
+    }
+
+    func raiseLimit() { isLimitRaised = true }
 
     func run() {
-        for _ in 0..<3 where ensemble.failure == nil {
-            guard let leader = recover(), let episode = random.pick(Episode.allCases) else {
+        for number in 0..<3 where ensemble.failure == nil {
+            guard let leader = recover(), let picked = random.pick(Sickness.episodes) else {
                 return
             }
+            let episode = number == 0 && ensemble.seed % 140 == 0 ? .manyEphemerals : picked
+            details = "\(episode) with a timeout of \(timeout) ms"
             ensemble.trace { "episode \(episode), leader \(leader + 1)" }
             ensemble.count("\(episode)")
             let epoch = ensemble.newestEpoch
             let follower = random.pick(voters.filter { $0 != leader }) ?? leader
-            judge(episode, suffer(episode, leader, follower), since: epoch)
+            judge(suffer(episode, leader, follower), since: epoch)
         }
         _ = recover()
         for writer in writers { writer.finish() }
@@ -68,7 +88,13 @@ final class Sickness {
 
     /// Ends the faults, and waits until each writer is back at its server; returns the leader.
     private func recover() -> Int? {
+        let wasLossy = ensemble.network.isLossy
         ensemble.healNetwork()
+        if wasLossy {
+            // TCP has yet to repeat some packets.
+            ensemble.impairedUntil += 1_500_000
+            wait(milliseconds: 1500)
+        }
         for _ in 0..<20 {
             for writer in writers { writer.goHome() }
             wait(milliseconds: 1200)
@@ -88,49 +114,58 @@ final class Sickness {
             let pause: Int64 = random.number(700...4000)
             ensemble.stands(leader, for: pause * 1000)
             wait(milliseconds: pause + 1500)
-            defer { failover = 2 * second }
-            return Bounds(wait: failover, sick: leader, sickWait: pause * 1000 + second)
+            defer { raiseLimit() }
+            return Bounds(wait: failover, sick: [leader], sickWait: pause * 1000 + second)
         case .noNetwork:
             return cutAllLinks(leader)
         case .blipThenLeaderLost:
             impair([follower], voters, for: random.number(600...2500), network.block)
             guard let leader = recover() else { return Bounds(wait: 0) }
-            impair([leader], voters, for: 2500, network.block)
-            return Bounds(wait: failover, sick: leader, sickWait: .max, elects: true)
+            impair([leader], voters, for: min(12_000, failover / 1000 + 1000), network.block)
+            return Bounds(
+                wait: failover, sick: [leader], sickWait: .max, releases: timeout > 400,
+                elects: true)
         case .largePacketsVanish: return narrowLinks(of: leader)
         case .star:
             guard voters.count == 5 else { return suffer(.followerCutOff, leader, follower) }
-            if random.chance(2, in: 3) { fallSilent() }
+            if timeout <= 400, random.chance(2, in: 3) { fallSilent() }
             let rest = voters.filter { $0 != follower }
-            impair(rest, rest, for: 5 * failover / 1000, network.block)
+            impair(rest, rest, for: min(14_000, 5 * failover / 1000), network.block)
             return Bounds(wait: 4 * failover, elects: true)
         case .slowLeader:
             impair([leader], voters, for: 7000, slowDown)
-            return Bounds(wait: second, sick: leader, sickWait: 3 * second, elects: true)
+            return Bounds(
+                wait: second, sick: [leader], sickWait: 3 * second, elects: timeout <= 400)
         case .slowNetwork:
             impair(voters, voters, for: 5000, slowDown)
             return Bounds(wait: second, elects: false)
         case .followerCutOff:
-            impair([follower], [leader], for: 1200, network.block)
-            for _ in 0..<10 * failover / second {
-                ensemble.stands(leader, for: 240_000)
+            impair([follower], [leader], for: 3 * timeout, network.block)
+            for _ in 0..<10 * min(2 * second, failover) / second {
+                ensemble.stands(leader, for: min(400, timeout) * 600)
                 wait(milliseconds: 280)
             }
             return Bounds(
-                wait: second / 2, sick: follower, sickWait: 3 * failover, releases: true,
+                wait: second / 2, sick: [follower], sickWait: 3 * failover, releases: true,
                 elects: false)
         case .followerUnheard:
             network.block(from: follower, to: leader)
-            wait(milliseconds: 5500)
+            wait(milliseconds: timeout > 400 ? 15_500 : 5500)
             return Bounds(
-                wait: second / 2, sick: follower, sickWait: 4 * second, releases: true,
+                wait: second / 2, sick: [follower], sickWait: (timeout > 400 ? 15 : 4) * second,
+                releases: true,
                 elects: false)
         case .linkReset:
             resetLink(of: follower)
             return Bounds(wait: second, elects: false)
         case .diskHangs: return hangDisk(of: random.chance(1, in: 2) ? leader : follower, leader)
-        case .moveUnderWrites, .moveOffSlowDisk:
+        case .leaderStutters: return stutter()
+        case .manyEphemerals: return pauseWithEphemerals(leader)
+        case .oneFault: return ail(count: 1, leader, follower)
+        case .twoFaults: return ail(count: 2, leader, follower)
+        case .moveUnderWrites, .moveOffSlowDisk, .moveToHungDisk:
             guard ensemble.isReconfiguring else { return suffer(.leaderPauses, leader, follower) }
+            if episode == .moveToHungDisk { return moveInVain(from: leader, to: follower) }
             return move(from: leader, to: follower, isDiskSlow: episode == .moveOffSlowDisk)
         case .flippedBit:
             // A server replaces its tree only once. An observer master would pass the wrong byte on.
@@ -138,6 +173,39 @@ final class Sickness {
             return damaged == nil && port == nil
                 ? damage(follower, leader) : suffer(.linkReset, leader, follower)
         }
+    }
+
+    /// Stops whoever leads again and again, for about the leader timeout.
+    private func stutter() -> Bounds {
+        let longest = min(400, timeout) * 2
+        for _ in 0..<4 {
+            let pause: Int64 = random.number(longest / 3...longest)
+            for leader in ensemble.leaders { ensemble.stands(leader, for: pause * 1000) }
+            wait(milliseconds: pause + 600)
+        }
+        raiseLimit()
+        return Bounds(wait: (longest + 400) * 1000)
+    }
+
+    /// Stops a leader for a little more than the timeout, as the end of a large session does.
+    private func pauseWithEphemerals(_ leader: Int) -> Bounds {
+        for _ in 0..<50 {
+            for _ in 0..<200 { writers[leader].createZnode(data: []) }
+            wait(milliseconds: 20)
+        }
+        wait(milliseconds: 300)
+        ensemble.stands(leader, for: (timeout + 70) * 1000)
+        wait(milliseconds: 1000)
+        raiseLimit()
+        return Bounds(wait: Sickness.second, elects: false)
+    }
+
+    private func moveInVain(from leader: Int, to follower: Int) -> Bounds {
+        ensemble.servers[follower].syncTime = 2_000_000...2_000_000
+        writers[leader].askForHandOver(to: ensemble.servers[follower].id)
+        wait(milliseconds: 1500)
+        ensemble.servers[follower].syncTime = 100...1000
+        return Bounds(wait: Sickness.second, elects: false)
     }
 
     /// Stops all writes until an election has begun, so that all servers enter it with the same history.
@@ -157,13 +225,13 @@ final class Sickness {
         ensemble.impairedUntil = ensemble.now + 2 * Sickness.second
         ensemble.network.heal(now: ensemble.now, late: late)
         wait(milliseconds: 2500)
-        failover = 2 * Sickness.second
+        raiseLimit()
         return Bounds(wait: outage * 1000 + (isLate ? 2 : 1) * Sickness.second)
     }
 
     private func narrowLinks(of leader: Int) -> Bounds {
         let second = Sickness.second
-        var sickWait = 4 * second + 2 * failover
+        var sickWait = min(14 * second, 4 * second + 2 * failover)
         writers[leader].size = 20_000
         impair([leader], voters, for: sickWait / 1000 + 1000, ensemble.network.narrow)
         // If its new link is stuck before the first heartbeat, only `syncLimit` ends the role.
@@ -171,8 +239,8 @@ final class Sickness {
             sickWait += 10 * second
             wait(milliseconds: 10_000)
         }
-        defer { failover = 2 * second }
-        return Bounds(wait: failover + second, sick: leader, sickWait: sickWait, releases: true)
+        defer { raiseLimit() }
+        return Bounds(wait: failover + second, sick: [leader], sickWait: sickWait, releases: true)
     }
 
     private func hangDisk(of sick: Int, _ leader: Int) -> Bounds {
@@ -180,7 +248,7 @@ final class Sickness {
         ensemble.servers[sick].syncTime = 14 * second...14 * second
         wait(milliseconds: 13_000)
         ensemble.servers[sick].syncTime = 100...1000
-        return Bounds(wait: second, sick: sick, sickWait: second, releases: sick != leader)
+        return Bounds(wait: second, sick: [sick], sickWait: second, releases: sick != leader)
     }
 
     /// Hands over while the leader's disk is slow, or while the successor always owes an acknowledgement.
@@ -198,7 +266,7 @@ final class Sickness {
             ensemble.fail("S22: a hand-over writes to the slow disk")
         }
         return Bounds(
-            wait: Sickness.second, sick: leader, sickWait: 2 * Sickness.second, releases: true)
+            wait: Sickness.second, sick: [leader], sickWait: 2 * Sickness.second, releases: true)
     }
 
     /// Changes one byte of a new znode on its way to a follower.
@@ -212,7 +280,7 @@ final class Sickness {
         damaging = nil
         ensemble.storageChecker.misled = nil
         return Bounds(
-            wait: Sickness.second / 2, sick: follower, sickWait: Sickness.second, releases: true,
+            wait: Sickness.second / 2, sick: [follower], sickWait: Sickness.second, releases: true,
             elects: false)
     }
 
@@ -241,7 +309,7 @@ final class Sickness {
         for host in voters { ensemble.servers[host].syncTime = 100...1000 }
     }
 
-    private func impair(
+    func impair(
         _ some: [Int], _ others: [Int], for milliseconds: Int64, _ fault: (Int, Int) -> Void
     ) {
         for one in some {
@@ -253,22 +321,24 @@ final class Sickness {
         wait(milliseconds: milliseconds)
     }
 
-    private func wait(milliseconds: Int64) {
+    func wait(milliseconds: Int64) {
         ensemble.run(until: ensemble.now + milliseconds * 1000)
     }
 
-    private func judge(_ episode: Episode, _ bounds: Bounds, since epoch: Epoch) {
+    private func judge(_ bounds: Bounds, since epoch: Epoch) {
         for writer in writers {
-            let isSick = writer.home == bounds.sick
-            if writer.disconnectCount > 0, !(isSick && bounds.releases) {
-                writer.fail("loses its connection in \(episode)")
+            ensemble.counts["waited ms", default: 0] += Int(writer.longestWait / 1000)
+            ensemble.counts["disconnects", default: 0] += writer.disconnectCount
+            let isSick = bounds.sick.contains(writer.home)
+            if writer.disconnectCount > 0, !(isSick && bounds.releases), !bounds.allRelease {
+                writer.fail("loses its connection in \(details)")
             }
             if writer.longestWait > (isSick ? bounds.sickWait : bounds.wait) {
-                writer.fail("waits \(writer.longestWait / 1000) ms in \(episode)")
+                writer.fail("waits \(writer.longestWait / 1000) ms in \(details)")
             }
         }
         if let elects = bounds.elects, elects != (ensemble.newestEpoch > epoch) {
-            ensemble.fail("S22: \(elects ? "no" : "a needless") election in \(episode)")
+            ensemble.fail("S22: \(elects ? "no" : "a needless") election in \(details)")
         }
     }
 }

@@ -31,8 +31,8 @@ final class SteadyWriter {
     /// The version after the last write on this connection.
     private var version: Int32?
     private var answeredAt: Int64 = 0
-    /// The last request that does not set the znode.
-    private var otherXid: Int32 = 0
+    /// The open requests that do not set the znode.
+    private var others: Set<Xid> = []
 
     init(_ ensemble: EnsembleSimulation, home: Int) {
         (self.ensemble, self.home, target) = (ensemble, home, home)
@@ -90,10 +90,10 @@ final class SteadyWriter {
         send(.reconfig) { request.write(to: &$0) }
     }
 
-    /// Creates a second ephemeral znode, which never changes.
+    /// Creates another ephemeral znode, which never changes.
     func createZnode(data: [UInt8]) {
         let request = CreateRequest(
-            path: Path("\(path)-fixed"), data: data, acl: ACL.open, flags: 1)
+            path: Path("\(path)-\(lastXid)"), data: data, acl: ACL.open, flags: 1)
         send(.create) { request.write(to: &$0) }
     }
 
@@ -107,14 +107,14 @@ final class SteadyWriter {
         if !isConnected, let response = try? ConnectResponse(from: &reader) {
             guard response.timeout > 0 else { return fail("has lost its session") }
             (session, password, isConnected) = (response.session, response.password, true)
-            lastXid = 0
+            (lastXid, others) = (0, [])
             return send(.create) {
                 CreateRequest(path: path, data: [], acl: ACL.open, flags: 1).write(to: &$0)
             }
         }
         guard let header = try? ReplyHeader(from: &reader) else { return fail("gets no header") }
         (longest, answeredAt, lastZxid) = (longestWait, ensemble.now, header.zxid)
-        guard header.xid != Xid(otherXid), !ensemble.isCalm else { return }
+        guard others.remove(header.xid) == nil, !ensemble.isCalm else { return }
         guard let stat = try? Stat(from: &reader) else { return fail("gets \(header.error)") }
         if let version, stat.version != version + 1 {
             fail("has written version \(stat.version) after \(version)")
@@ -127,7 +127,7 @@ final class SteadyWriter {
     private func send(_ type: OpCode, _ body: (inout JuteWriter) -> Void) {
         guard let end else { return }
         lastXid += 1
-        if type != .setData { otherXid = lastXid }
+        if type != .setData { others.insert(Xid(lastXid)) }
         let frame = [UInt8](frame: { writer in
             RequestHeader(xid: Xid(lastXid), type: type).write(to: &writer)
             body(&writer)
