@@ -43,8 +43,7 @@ extension QuorumPeer {
                     if activity == .electing { context.hear(notification.configuration ?? []) }
                     if notification.state == .looking, context.committed.isVoter(server) {
                         if !isFirst { leader?.dropIfSilent(server, &context) }
-                        leader?.voterLooks(
-                            wantsBetter: election.isOutvoted(by: notification, context), &context)
+                        leader?.voterLooks(&context)
                     }
                     noteWhereabouts(Vote(notification), of: server)
                     // An answer would send the caller back to a leader that is about to end.

@@ -36,13 +36,7 @@ extension Leader {
 
     /// Handles the vote of a voter that looks for a leader while this leader still waits for its
     /// quorum.
-    ///
-    /// If `wantsBetter`, the voter prefers a better candidate than this leader and will not join.
-    /// Other voters may follow it, so waiting for the whole `initLimit` would be useless.
-    mutating func voterLooks(wantsBetter: Bool, _ context: inout PeerContext) {
-        if wantsBetter, !isEstablished, outvotedDeadline == nil {
-            outvotedDeadline = context.now + context.times.outvoted
-        }
+    mutating func voterLooks(_ context: inout PeerContext) {
         guard case .discovering = phase, let patience = context.settings.epochPatience,
             context.now - (phaseDeadline - context.initTime) >= patience
         else { return }

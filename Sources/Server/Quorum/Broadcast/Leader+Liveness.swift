@@ -8,20 +8,13 @@ extension Leader {
         if hasEnded { return nil }
         if let handOver { return min(nextPing, signDeadline, handOver.deadline) }
         if isEstablished { return min(nextPing, signDeadline) }
-        return min(nextPing, phaseDeadline, outvotedDeadline ?? .max)
+        return min(nextPing, phaseDeadline)
     }
 
     mutating func hitDeadline(_ context: inout PeerContext) {
         if !isEstablished, context.now >= phaseDeadline {
             end(.initLimitPassed)
             return
-        }
-        if let deadline = outvotedDeadline, context.now >= deadline {
-            outvotedDeadline = nil
-            if !isEstablished, !isBringingUpQuorum(context), context.fires(.winnerOutvoted) {
-                end(.outvoted)
-                return
-            }
         }
         giveUpHandOver(&context)
         giveSignIfDue(&context)
@@ -86,13 +79,6 @@ extension Leader {
     mutating func overslept(_ pause: Int64, now: Int64) {
         lag.delay(by: pause, now: now)
         for index in learners.indices { learners[index].overslept(pause, now: now) }
-    }
-
-    /// Returns whether a quorum has promised and only needs more time to take over the leader's
-    /// history, which may be long.
-    private func isBringingUpQuorum(_ context: PeerContext) -> Bool {
-        guard case .synchronizing = phase else { return false }
-        return isQuorum(fromPhase: .promised, context)
     }
 
     /// Returns whether this server and the followers in `phase` or a later one are a quorum.

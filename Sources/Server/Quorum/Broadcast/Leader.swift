@@ -37,9 +37,6 @@ struct Leader: LearnerMaster {
     var bytesSinceSync = 0
     /// When the leadership ends if the present phase has not found its quorum.
     var phaseDeadline: Int64
-    /// When the leadership ends if no quorum has promised by then; set when a voter prefers a
-    /// better candidate.
-    var outvotedDeadline: Int64?
     /// When to ping the learners next; this happens every half tick.
     var nextPing: Int64
     /// Whether the next ping also checks that the followers are a quorum.

@@ -197,12 +197,6 @@ struct Election {
         }
     }
 
-    /// Returns whether a looking server would vote for a better leader than the elected one.
-    func isOutvoted(by notification: Notification, _ context: PeerContext) -> Bool {
-        notification.round >= current.round
-            && Vote(notification).isBetter(than: current, in: QuorumSystem(context.committed))
-    }
-
     mutating func answer(_ server: ServerID, round: Int64, _ context: PeerContext) {
         var vote = state == .looking ? proposal : current
         vote.round = round

@@ -32,7 +32,6 @@ package enum EndReason: Equatable, Sendable {
     case logHangs
     case changeNeedsDisk
     case initLimitPassed
-    case outvoted
     case newElection
     case votersUnreachable
     case votersElsewhere
@@ -97,7 +96,6 @@ package enum EndReason: Equatable, Sendable {
         case .logHangs: "the log of this server does not become durable"
         case .changeNeedsDisk: "its disk hangs, and a change of members needs it"
         case .initLimitPassed: "no quorum has joined within initLimit"
-        case .outvoted: "no quorum has joined, and a voter prefers a better candidate"
         case .newElection: "no quorum has joined, and voters have started a new election"
         case .votersUnreachable: "no quorum has joined, and too few voters can be reached"
         case .votersElsewhere:

@@ -15,7 +15,7 @@ extension FailoverRule {
         let sections = [
             ("A follower leaves its leader", leaving), ("Followers wait longer", waiting),
             ("A leader steps down, or stays", leading), ("The election", electing),
-            ("A server releases its clients", releasing),
+            ("A server without a leader releases its clients", releasing),
         ]
         return sections.map { title, rows in
             "## \(title)\n\n| rule and scenario | trigger | time | effect |\n|---|---|---|---|\n"
@@ -84,7 +84,8 @@ extension FailoverRule {
         (
             .unheardFollower,
             "The leader reports that this link is slow, and that nothing has arrived on it for \(text(\.unheard))",
-            "\(slowLink) until the first report, then \(text(\.unheardReports))",
+            text { $0.heartbeat * Int64(Times.lateHeartbeatCount) + $0.unheardReports }
+                + " after the fault",
             "The follower leaves"
         ),
         (
@@ -205,24 +206,19 @@ extension FailoverRule {
         ),
         (
             .votersRedialed,
-            "A server hears the first voter again, \(text(\.silentLink)) or more after it was cut off",
+            "A server hears the first voter again, \(text(\.stuckVote)) or more after it was cut off",
             "at once", "It opens new links to all other voters"
         ),
         (
             .voteRepeated, "A server was cut off, and changes its vote",
             text(QuorumSettings(myID: ServerID(1)).resendDelay.lowerBound),
-            "It repeats the vote, and so hears the result. Other repetitions come ever more rarely"
+            "It repeats the vote, and so hears the result. Each further pause is twice as long, up to \(text(QuorumSettings(myID: ServerID(1)).resendDelay.upperBound))"
         ),
         (
             .winnerAbandoned,
             "No majority has joined the winner, and voters have gone elsewhere or cannot be reached",
             "\(text { $0.join(isHopeless: true, failures: 0) }) if voters have gone and no majority is left, otherwise \(text { $0.join(isHopeless: false, failures: 0) }). Doubled each time",
             "The winner votes again"
-        ),
-        (
-            .winnerOutvoted,
-            "No majority has joined the winner, and a voter prefers a better candidate",
-            text(\.outvoted), "The winner votes again"
         ),
         (
             .joinAbandoned,
@@ -239,25 +235,25 @@ extension FailoverRule {
             "Released"
         ),
         (
-            .hungDisk, "Its disk has not finished a sync. It cannot vote before",
+            .hungDisk, "It waits for a sync of its disk, and cannot vote until then",
             "once the sync is \(text(Times.hungSync)) old", "Released"
         ),
         (
             .unreachableLeader,
             "It hears that the others have a leader, but does not hear that leader",
-            text(\.unreachableLeader), "Released"
+            text(\.unreachableLeader) + " after it has first heard that", "Released"
         ),
         (
             .slowCatchUp, "It hears the leader of the others, but has not caught up with it",
-            shortHold, "Released"
+            shortHold + ", after it has first heard of that leader", "Released"
         ),
         (
             .noMajority, "Dials to so many voters have failed that the rest is no majority",
-            shortHold, "Released"
+            shortHold + ", after the end of its role", "Released"
         ),
         (
             .holdTimeout, "No other rule applies, for example because it hears no server",
-            "\(text(\.longHold)), or \(Times.longHold(session: 100)) % of the session timeout after its last contact if that is sooner",
+            "\(text(\.longHold)) after the end of its role, or \(Times.longHold(session: 100)) % of the session timeout after its last contact with leader or followers if that is sooner",
             "Released"
         ),
     ]

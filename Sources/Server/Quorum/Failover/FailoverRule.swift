@@ -13,7 +13,7 @@ package enum FailoverRule: String, CaseIterable, Sendable {
 
     case missingVote, lostLeaderSkipped, failedLeaderSitsOut, isolatedServerSitsOut
     case leaderBelieved, leaderRedialed, votersRedialed, voteRepeated
-    case winnerAbandoned, winnerOutvoted, joinAbandoned
+    case winnerAbandoned, joinAbandoned
 
     case unheardServer, slowDisk, hungDisk, unreachableLeader, slowCatchUp, noMajority, holdTimeout
 }

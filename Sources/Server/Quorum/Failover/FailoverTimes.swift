@@ -107,6 +107,8 @@ package struct FailoverTimes {
     static func sitOut(failures: Int) -> Int64 { 500 << min(failures, 3) }
     /// A leader's answer comes this soon after those of its followers, unless TCP waits to repeat it.
     static let leaderRedial: Int64 = 150
+    /// An earlier answer shows a slow link and no outage. A new link would only lose the votes on their way.
+    var stuckVote: Int64 { max(400, timeout) }
     /// The pause between dials to an election port doubles: a restart is quick, but a dead host stays dead.
     static let electionRedial: ClosedRange<Int64> = 20...1000
 
@@ -118,8 +120,6 @@ package struct FailoverTimes {
     static let observerRest: Int64 = 200
     /// Without a rest, a learner would fail at the same leader without end.
     var learnerRest: Int64 { tick }
-    /// The other voters may still join a winner whom one voter has outvoted.
-    var outvoted: Int64 { tick }
 
     /// Returns how long a server waits for a leader or a majority that seems to be elsewhere.
     ///
@@ -135,8 +135,8 @@ package struct FailoverTimes {
 
     // MARK: Clients without a leader
 
-    /// The new link to the leader of the others gets one leader timeout.
-    var unreachableLeader: Int64 { Self.leaderRedial + max(400, timeout) }
+    /// The new link to the leader of the others gets the time for a vote.
+    var unreachableLeader: Int64 { Self.leaderRedial + stuckVote }
     /// While other servers may serve, a client loses more by waiting longer than by reconnecting.
     package static let shortHold: Int64 = 3000
     /// Another leader counts the session's timeout already, and the client needs time to find it.

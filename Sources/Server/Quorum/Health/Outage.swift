@@ -67,7 +67,7 @@ extension QuorumPeer {
         guard let since = context.outage.cutOffAt, !context.outage.hasHeardVoter else { return }
         context.outage.hasHeardVoter = true
         // The network is back, but TCP can wait for seconds before it repeats the votes on other links.
-        guard context.now - since >= context.times.silentLink, election.decision == nil,
+        guard context.now - since >= context.times.stuckVote, election.decision == nil,
             context.fires(.votersRedialed)
         else { return }
         for voter in context.everyVoter where voter != server && voter != settings.myID {
