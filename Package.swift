@@ -466,7 +466,7 @@ let package = Package(
         tests("Testing/FuzzingTests", ["Fuzzing"]),
         tests(
             "Testing/SimulationTests",
-            ["AviaryJute", "AviaryMutants", "AviaryRecords", "Simulation", "Storage"]),
+            ["AviaryJute", "AviaryMutants", "AviaryRecords", "Quorum", "Simulation", "Storage"]),
     ]
 )
 

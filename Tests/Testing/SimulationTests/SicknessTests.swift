@@ -1,4 +1,5 @@
 import AviaryMutants
+import Quorum
 import Simulation
 import Testing
 
@@ -9,9 +10,19 @@ func `one sick server costs the other clients nothing`(seed: UInt64) {
     #expect(SimulationRun(.sickness, seed: seed).report().failure == nil)
 }
 
-@Test(arguments: [9179, 9299] as [UInt64])
-func `a server that has not noticed an outage replaces its stuck link too`(seed: UInt64) {
-    #expect(SimulationRun(.sickness, seed: seed).report().failure == nil)
+@Test(
+    arguments: Part.of(
+        [
+            .failedLeaderSitsOut, .slowLeader, .unreachableLeader, .leaderWithoutDisk,
+            .slowDiskHandOver, .unheardFollower, .leaderRedialed,
+        ] as [FailoverRule], few: 0))
+func `clients feel the absence of a rule`(rule: FailoverRule) {
+    var limits = RunLimits()
+    limits.absentRules = [rule]
+    #expect(
+        (1...400).contains {
+            SimulationRun(.sickness, seed: $0, limits: limits).report().failure != nil
+        })
 }
 
 @Test(arguments: [.formerLeaderReloads] as [Mutant])

@@ -35,7 +35,9 @@ extension Sickness {
         }
         defer { raiseLimit() }
         // Without a healthy majority, the servers need only recover afterwards, with all sessions.
-        let hasMajority = 2 * count < voters.count
+        // FAULTS.md names the same limit for two candidates that nobody can join.
+        let hasMajority =
+            2 * count < voters.count && ailments != [.quorumPortBlocked, .quorumPortBlocked]
         let wait = sick.contains(leader) ? longestWait(ailments) : Sickness.second / 2
         return Bounds(
             wait: wait, sick: hasMajority ? sick : voters, sickWait: .max, releases: true,

@@ -121,7 +121,9 @@ final class Sickness {
         case .blipThenLeaderLost:
             impair([follower], voters, for: random.number(600...2500), network.block)
             guard let leader = recover() else { return Bounds(wait: 0) }
-            impair([leader], voters, for: min(12_000, failover / 1000 + 1000), network.block)
+            impair([leader], voters, for: timeout > 400 ? 12_000 : 2500, network.block)
+            // With such a timeout, both outages count as harmless.
+            if timeout > 400 { raiseLimit() }
             return Bounds(
                 wait: failover, sick: [leader], sickWait: .max, releases: timeout > 400,
                 elects: true)
@@ -235,7 +237,9 @@ final class Sickness {
         writers[leader].size = 20_000
         impair([leader], voters, for: sickWait / 1000 + 1000, ensemble.network.narrow)
         // If its new link is stuck before the first heartbeat, only `syncLimit` ends the role.
-        if writers[leader].longestWait > sickWait, ensemble.servers[leader].isServing {
+        if writers[leader].longestWait > sickWait,
+            ensemble.servers[leader].isServing || timeout > 400
+        {
             sickWait += 10 * second
             wait(milliseconds: 10_000)
         }
