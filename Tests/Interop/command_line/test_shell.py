@@ -1,6 +1,8 @@
 """`aviary cli` prints the same as the shell of Apache ZooKeeper for the same commands."""
 import re
+import socketserver
 import subprocess
+import threading
 import time
 
 import pytest
@@ -305,14 +307,14 @@ def test_a_script_is_read_in_the_encoding_of_the_editor(server, encoding):
 
 
 def test_cli_reports_an_unreachable_server_at_once():
-    times = []
-    # A busy machine makes a command longer, never shorter, so the test judges the shortest time.
-    while len(times) < 10 and min(times, default=3) >= 3:
-        begun = time.monotonic()
-        code, out, err = cli(f"127.0.0.1:{places.free_port()}", "ls", "/", seconds=60)
-        times.append(time.monotonic() - begun)
-        assert (code, out) == (69, "") and "ConnectionLoss" in err and "aviary status" in err
-    assert min(times) < 3, times
+    greetings = []
+    with socketserver.TCPServer(("127.0.0.1", 0), lambda stream, *_: greetings.append(stream.recv(1))) as closing:
+        threading.Thread(target=closing.serve_forever, daemon=True).start()
+        code, out, err = cli(f"127.0.0.1:{closing.server_address[1]}", "ls", "/", seconds=60)
+        closing.shutdown()
+    # A shell that waits for its timeout asks for a session seven times. A second attempt may begin while it gives up.
+    assert greetings.count(b"\0") in (1, 2)
+    assert (code, out) == (69, "") and "ConnectionLoss" in err and "aviary status" in err
 
 
 def test_interactive_cli_keeps_its_session_when_the_server_restarts(server):

@@ -117,7 +117,6 @@ def test_roll_restarts_every_server_and_the_leader_last(aviary, load):
     writing.end(aviary)
 
 
-@pytest.mark.alone
 def test_the_leader_is_moved_under_load(aviary, load):
     """The leader hands over without an election. The test prints the longest pause of the launcher's test client for each move."""
     aviary.do("up", "--detach", steady(aviary.folder))
@@ -132,9 +131,9 @@ def test_the_leader_is_moved_under_load(aviary, load):
         aviary.ready()
         writing.go_on(f"leader move {wanted}", aviary)
     print(f"\nthe launcher's own probe: {sorted(felt)} ms")
-    # A handover takes about ten milliseconds. A gap also contains the time in which the client finds a server. A busy machine makes
-    # a gap longer, never shorter, so the test judges the shortest one. An election takes longer than this limit even on an idle machine.
-    assert min(felt) < 2000, felt
+    logs = "".join(each.read_text() for each in aviary.folder.glob("home/*/*/server.log"))
+    ends = [line for line in logs.splitlines() if "No longer leading" in line]
+    assert sum("leads under the new configuration" in line or "takes over without a reconfig" in line for line in ends) == 6, ends
     assert "already" in aviary.do("leader", "move", aviary.leader())
     assert aviary("leader", "move", 9)[0] == 64
     aviary.do("add", "--observer")

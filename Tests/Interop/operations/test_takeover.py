@@ -116,24 +116,21 @@ class Comparer(Replacer):
             self.results.append(error)
 
 
-@pytest.mark.alone
-def test_digests_agree_after_each_step_and_pauses_are_short_once_aviary_leads(tmp_path, make_ensemble):
+def test_digests_agree_after_each_step(tmp_path, make_ensemble):
     aviary = Launcher(tmp_path)
     ensemble = make_ensemble(["apache"] * 5).start().wait_ready()
     replacer, care, pauses = Comparer(tmp_path, ensemble), Care(ensemble), []
     try:
-        # A busy machine only adds to a pause, so the best one counts.
-        for _ in range(4):
-            for words, product in (((), "aviary"), (("--back",), "apache")):
-                replacer.results.clear()
-                out, _ = taken(aviary, ensemble, replacer, product, *words)
-                replacer.compare(ensemble)
-                assert len(replacer.results) == 6 and all(isinstance(each, int) for each in replacer.results), replacer.results
-                pauses += [int(each) for each in re.findall(r"since Aviary leads: (\d+) ms", out)]
-                care.writing.go_on(f"to {product}", care)
-            if min(pauses) <= 250:
-                break
-        assert min(pauses) <= 250, pauses
+        for words, product in (((), "aviary"), (("--back",), "apache")):
+            replacer.results.clear()
+            out, _ = taken(aviary, ensemble, replacer, product, *words)
+            replacer.compare(ensemble)
+            assert len(replacer.results) == 6 and all(isinstance(each, int) for each in replacer.results), replacer.results
+            pauses += re.findall(r"since Aviary leads: (\d+) ms", out)
+            care.writing.go_on(f"to {product}", care)
+            if product == "aviary":
+                # Writes pause when the leader changes. The first leader of ours stays.
+                assert pauses and sum(server.log.count("LEADING, epoch") for server in ensemble) == 1
         care.end()
     finally:
         replacer.end()

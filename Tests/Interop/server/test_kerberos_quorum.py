@@ -54,20 +54,13 @@ def test_an_election_needs_no_kdc_and_a_new_process_joins_when_it_is_back(realm,
     ensemble.wait_ready()
 
 
-@pytest.mark.alone
-def test_a_silent_leader_costs_no_more_with_a_frozen_kdc(realm, secured):
-    """A busy machine only adds to the time, so the best of several elections counts."""
-    ensemble, times = secured(config={"aviary.leaderTimeoutMs": None}), []
-    while len(times) < 10 or min(times) > 0.6 and len(times) < 30:
-        # Servers that have seen a leader come back wait longer for the next one, so each round has new processes.
-        seen = len(realm.log)
-        ensemble.start().wait_ready()
-        eventually(lambda: tickets(realm, seen), 30, "the tickets of all servers for all others")
-        with realm.frozen():
-            times.append(round(lose(ensemble, "pause")[1], 3))
-        ensemble.kill()
-    print(f"\na silent leader cost {sorted(times)} s")
-    assert min(times) <= 0.6
+def test_a_silent_leader_is_replaced_without_a_request_to_the_kdc(realm, secured):
+    ensemble = secured().start().wait_ready()
+    eventually(lambda: tickets(realm), 30, "the tickets of all servers for all others")
+    requests = realm.log.count("_REQ")
+    lose(ensemble, "pause")
+    assert realm.log.count("_REQ") == requests > 0
+    assert any("a majority of the voters has heard nothing" in server.log for server in ensemble)
 
 
 def test_servers_renew_their_tickets(realm, secured):
