@@ -136,9 +136,9 @@ package struct ChangePlanner: Sendable {
         let canShrink = !leaving.isEmpty || !demoted.isEmpty
         if isFull || ChangeMutant.leaveBeforeJoin.isOn, canShrink { return nil }
         if let next = free.first { return .step(.add(next)) }
-        guard let promoted = promoted.first, let next = goal.members.member(promoted) else {
-            return nil
-        }
+        // A vote for a server that is down lowers the number that may fail, so the others come first.
+        let id = promoted.first(where: view.isSynced) ?? promoted.first
+        guard let id, let next = goal.members.member(id) else { return nil }
         return promote(next)
     }
 

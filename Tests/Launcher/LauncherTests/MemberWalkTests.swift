@@ -24,6 +24,11 @@ private func walk(_ seeds: ClosedRange<Int>) async throws {
     #expect(try refusesTwoReadings())
 }
 
+@Test(arguments: [3367, 8003])
+func `a healthy observer gets its vote before a dead one`(seed: Int) async throws {
+    try await walk(seed...seed)
+}
+
 @Test(arguments: ChangeMutant.allCases)
 func `each mutant of a change is noticed`(mutant: ChangeMutant) async throws {
     try await ChangeMutant.$current.withValue(mutant) {
