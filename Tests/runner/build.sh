@@ -4,12 +4,17 @@
 #
 #     build.sh quick [OPTIONS]          into .build/quick: the program and the unit tests, without optimization
 #     build.sh simulations [OPTIONS]    into .build/simulations: the simulator and its tests, optimized, with assertions and mutants
+#     build.sh thread|address           into a folder of that name: the quick build with that sanitizer
 set -eu
 cd "$(dirname "$0")/../.."
 export AVIARY_BUILD="$1"
 folder=$PWD/.build/$1
 mkdir -p "$folder"
+kind=$1 sanitizer=
 shift
+case $kind in
+    thread | address) AVIARY_BUILD=quick sanitizer=-fsanitize=$kind; set -- --sanitize "$kind" "$@" ;;
+esac
 # SwiftPM and Clang would keep their caches and records in the user's home.
 export XDG_CACHE_HOME="$PWD/.build/cache"
 # It would also make a folder for settings there. Settings that the user has, also those of git, must stay in force.
@@ -27,7 +32,7 @@ if [ "$(uname)" = Linux ]; then
     # The 500 files of BoringSSL spend half of their time in the same headers of the C++ library, so Clang precompiles those.
     # No header of BoringSSL may be among them: its symbols would lose their prefix.
     clang=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)".*|\1/../../bin/clang|p')
-    precompile() { "${CC:-$clang}" -std=c++17 -fblocks -fPIC "$@" 2>/dev/null; }
+    precompile() { "${CC:-$clang}" -std=c++17 -fblocks -fPIC ${sanitizer:+"$sanitizer"} "$@" 2>/dev/null; }
     # An upgrade of the system can change those headers.
     if precompile -Xclang -fmodules-validate-system-headers -include-pch "$folder/library.pch" -fsyntax-only -x c++ /dev/null || {
         printf '#include <%s>\n' algorithm array atomic functional iterator memory optional string_view utility >"$folder/library.h" &&

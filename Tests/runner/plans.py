@@ -136,7 +136,9 @@ def full() -> list[Stage]:
     builds = [build(), optimized(), tools("releases", "browser", "clickhouse", "applications", "cluster", "guest", "seaweed"),
               Stage("release", lambda: [Command("make", "release")], ("tools",), is_build=True),
               Stage("simulator", lambda: [Command("make", "simulator-with-mutants")], after=("optimized",), is_build=True),
-              Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True)]
+              Stage("previous", lambda: [prepare("previous")], ("tools",), ("simulator",), is_build=True),
+              Stage("sanitizers", lambda: [Command(BUILD, kind, "--product", "aviary") for kind in ("thread", "address")],
+                    after=("previous",), is_build=True)]
     # To mend the style changes sources, after which all tests would run again.
     builds += [*style(), types()]
     built = tuple(stage.name for stage in builds)
