@@ -20,7 +20,7 @@ extension Scenario {
         }
     }
 
-    /// `lose 3 1 2`: packets from server 3 to the others are lost. `cut` loses both directions.
+    /// `lose 3 1 2`: packets from server 3 to the others are lost, and `cut` loses both directions.
     ///
     /// A last word `quorum` spares the election port.
     func lose(_ verb: ScenarioVerb) throws(ScenarioMistake) {

@@ -2,6 +2,7 @@
 
 internal import AviaryRecords
 internal import Configuration
+internal import Messages
 internal import Specs
 
 /// A list of servers in the environment that differs from the members in the data volume.
@@ -30,11 +31,12 @@ package struct OutdatedList: Equatable, Sendable {
             "\(source) has no effect, and differs from the members. It lists: \(words(listed)). "
             + "The members are: \(words(members))"
         let setting = settings.all.first { $0.key == "reconfigEnabled" }?.source ?? "the settings"
+        let wait: Message = "\(run: .wait, "--for", "synced")"
         // Majorities of two lists always overlap only if the lists differ by one server.
         cure =
             "write the members into \(source), and run one container for each. To change the members "
             + "by that list, also take reconfigEnabled out of \(setting). Then add or remove only one "
             + "server with each edit, because a larger step can lose writes. After each edit, type "
-            + "'docker compose up -d --remove-orphans', and in a container 'aviary wait --for synced'"
+            + "'docker compose up -d --remove-orphans', and in a container '\(wait.plainText)'"
     }
 }

@@ -37,7 +37,7 @@ extension PeerContext {
     /// Returns true, unless a trial has switched the rule off.
     func has(_ rule: FailoverRule) -> Bool { trial?.has(rule) ?? true }
 
-    /// The same, for a rule that takes effect now. Make it the last condition.
+    /// The same, for a rule that takes effect now; make it the last condition.
     func fires(_ rule: FailoverRule) -> Bool { trial?.fires(rule) ?? true }
 }
 

@@ -59,7 +59,7 @@ package struct FailoverTimes {
 
     // MARK: Slow links
 
-    /// Returns the extra delay of a late heartbeat. Delays are measured in whole intervals.
+    /// Returns the extra delay of a late heartbeat, which is measured in whole intervals.
     static func lateHeartbeat(interval: Int64) -> Int64 { max(75, interval * 3 / 2) }
     /// So many more late heartbeats than punctual ones are no burst of load, but a slow link.
     static let lateHeartbeatCount = 40
@@ -80,7 +80,7 @@ package struct FailoverTimes {
 
     /// No healthy disk needs this long for two syncs in a row.
     static let slowSync: Int64 = 100
-    /// A new epoch takes several syncs. With such syncs, a client is faster at another server.
+    /// A new epoch takes several syncs, so with such a disk a client is faster at another server.
     static let syncTooSlowToJoin: Int64 = 500
     /// One sync of this length is a fault.
     static let hungSync: Int64 = 1000
@@ -107,7 +107,7 @@ package struct FailoverTimes {
     static func sitOut(failures: Int) -> Int64 { 500 << min(failures, 3) }
     /// A leader's answer comes this soon after those of its followers, unless TCP waits to repeat it.
     static let leaderRedial: Int64 = 150
-    /// An earlier answer shows a slow link and no outage. A new link would only lose the votes on their way.
+    /// An earlier answer shows only a slow link, and a new link would lose the votes on their way.
     var stuckVote: Int64 { max(400, timeout) }
     /// The pause between dials to an election port doubles: a restart is quick, but a dead host stays dead.
     static let electionRedial: ClosedRange<Int64> = 20...1000

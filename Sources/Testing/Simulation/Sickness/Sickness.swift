@@ -14,7 +14,7 @@ final class Sickness {
         case leaderStutters, moveToHungDisk, oneFault, twoFaults, manyEphemerals
     }
 
-    /// Pairs of faults have the most variants. A large tree takes long, so few seeds begin with it.
+    /// Pairs of faults have the most variants, and a large tree takes long, so few seeds begin with it.
     private static let episodes =
         Episode.allCases.filter { $0 != .manyEphemerals } + [.oneFault]
         + repeatElement(.twoFaults, count: 5)
