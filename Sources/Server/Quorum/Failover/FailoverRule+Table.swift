@@ -20,9 +20,7 @@ extension FailoverRule {
         return sections.map { title, rows in
             "## \(title)\n\n| rule and scenario | trigger | time | effect |\n|---|---|---|---|\n"
                 + rows.map { row in
-                    let link = "../../Tests/Server/QuorumTests/Scenarios/\(row.rule.scenario)"
-                    return
-                        "| [\(row.rule)](\(link)) | \(row.trigger) | \(row.time) | \(row.effect) |\n"
+                    "| `\(row.rule)` | \(row.trigger) | \(row.time) | \(row.effect) |\n"
                 }.joined()
         }.joined(separator: "\n")
     }

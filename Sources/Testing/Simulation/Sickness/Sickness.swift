@@ -28,7 +28,7 @@ final class Sickness {
         var sickWait: Int64 = 0
         /// Whether the sick server may release its clients.
         var releases = false
-        /// Whether healthy servers may do that too; FAULTS.md names this limit.
+        /// Whether healthy servers may do that too; Reference/FAULTS.md names this limit.
         var allRelease = false
         /// Whether there must be a new epoch, or must be none; nil if both are right.
         var elects: Bool?
