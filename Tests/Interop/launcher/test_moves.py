@@ -141,11 +141,11 @@ def test_every_command_says_where_a_server_runs(machines: Hosts, aviary: Launche
     assert "already matches" in aviary.do("plan", path) and "entry" not in said(aviary, "doctor")
 
 
-def test_recover_takes_hosts_and_entries(machines: Hosts, aviary: Launcher, tmp_path: pathlib.Path) -> None:
+def test_recover_takes_hosts(machines: Hosts, aviary: Launcher, tmp_path: pathlib.Path) -> None:
     aviary.do("up", write_spec(machines, tmp_path / "orders.yaml", (1, 2, 3)), "--detach")
     aviary.do("replace", 2, "--host", machines.address(4))
     aviary.do("down", "orders")
     for server in (3, 4):
         shutil.rmtree(machines.state(server) / f"orders/{server}")
-    assert aviary.do("recover", "--plan", "--lost", f"2,{machines.address(3)}") == aviary.do("recover", "--plan", "--lost", "3,4")
+    assert aviary.do("recover", "--plan", "--lost", f"4,{machines.address(3)}") == aviary.do("recover", "--plan", "--lost", "3,4")
     assert aviary("recover", "--plan", "--lost", "zk.invalid")[0] == 64

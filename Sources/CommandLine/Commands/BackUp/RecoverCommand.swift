@@ -132,7 +132,9 @@ struct RecoverCommand: AsyncParsableCommand {
     private func recoverEnsemble(_ request: RecoveryRequest) async throws {
         var found = try ensemble.find()
         var request = request
-        request.lost = Set(try found.state.servers(named: lostWords).map { ServerID(Int64($0)) })
+        // A number is no entry here: the same command again must not declare the successor lost.
+        let ids = try lostWords.map { try Int($0) ?? found.state.server(named: $0) }
+        request.lost = Set(ids.map { ServerID(Int64($0)) })
         let name = found.folder.name
         let subject = [JSONValue.Field("ensemble", .string(name))]
         if isOnlyPlanned {

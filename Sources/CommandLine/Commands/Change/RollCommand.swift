@@ -49,7 +49,8 @@ struct RollCommand: AsyncParsableCommand {
     /// Beside a spec or an address, each other word is a server: its host need be in no record.
     private func isServer(_ word: String) -> Bool {
         options.ensemble.place.home.isServer(word)
-            || !EnsembleTarget.isSource(word) && words.contains(where: EnsembleTarget.isSource)
+            || !EnsembleTarget.isSource(word) && ![".yaml", ".yml"].contains(where: word.hasSuffix)
+                && words.contains(where: EnsembleTarget.isSource)
     }
 
     func validate() throws {
