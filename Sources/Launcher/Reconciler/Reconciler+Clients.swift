@@ -46,9 +46,15 @@ extension Reconciler {
         var found = await runtime.tryClients(at: serving.sorted(), view)
         clients.due.subtract(serving)
         // A server that was down has started with the new settings, or the change was interrupted.
-        for id in runtime.serversWithNewSettings(view) where !ChangeMutant.earlyHarmExcused.isOn {
-            guard case .dropped? = found[id] else { continue }
-            found[id] = nil
+        let suspects = runtime.serversWithNewSettings(view).filter {
+            if case .dropped? = found[$0] { !ChangeMutant.earlyHarmExcused.isOn } else { false }
+        }
+        // Unless another server drops clients too, those settings are the cause.
+        let isOldFault = found.contains { id, access in
+            if case .dropped = access { !suspects.contains(id) } else { false }
+        }
+        for id in suspects where !isOldFault {
+            found[id] = .works
             clients.due.insert(id)
         }
         clients.before = found

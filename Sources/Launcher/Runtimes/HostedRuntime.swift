@@ -96,9 +96,9 @@ final class HostedRuntime: ChangeRuntime {
     }
 
     func serversWithNewSettings(_ view: EnsembleView) -> Set<ServerID> {
-        guard let old = try? ManagedEnsemble(record, in: folder, binary: binary).servers,
-            let new = try? ensemble().servers
-        else { return [] }
+        let old = ServerFolder.all(of: record, in: folder.path)
+        let new = ServerFolder.all(
+            of: record.adoptingSettings(of: store.reachable), in: folder.path)
         let changed = zip(old, new).filter { $0.stamp != $1.stamp }.map {
             ServerID(Int64($1.server.id))
         }

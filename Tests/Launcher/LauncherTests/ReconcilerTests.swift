@@ -196,3 +196,10 @@ func `a user can go on although the launcher is shut out`(triesClients: Bool) as
     _ = try await ensemble.reconciler(to: members([1, 2, 3])).run()
     #expect((14..<15).contains(ensemble.now))
 }
+
+@Test func `a continued change is not done while all servers drop clients`() async {
+    let ensemble = three(outdated: false)
+    ensemble.harmed = ensemble.view.synced
+    let failure = await failure(ensemble.reconciler(to: members([1, 2, 3])))
+    #expect(failure != nil && ensemble.deeds == ["roll-back 1"])
+}
