@@ -132,7 +132,7 @@ struct RecoverCommand: AsyncParsableCommand {
     private func recoverEnsemble(_ request: RecoveryRequest) async throws {
         var found = try ensemble.find()
         var request = request
-        // A number is no entry here: the same command again must not declare the successor lost.
+        // A number means that server and not its entry, so a repeated command spares the successor.
         let ids = try lostWords.map { try Int($0) ?? found.state.server(named: $0) }
         request.lost = Set(ids.map { ServerID(Int64($0)) })
         let name = found.folder.name

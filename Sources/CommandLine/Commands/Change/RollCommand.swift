@@ -46,7 +46,7 @@ struct RollCommand: AsyncParsableCommand {
     private var servers: [String] { words.filter(isServer) }
     private var specs: [String] { words.filter { !isServer($0) } }
 
-    /// Beside a spec or an address, each other word is a server: its host need be in no record.
+    /// Beside a spec or an address, the other words name servers, also by hosts that no record has.
     private func isServer(_ word: String) -> Bool {
         options.ensemble.place.home.isServer(word)
             || !EnsembleTarget.isSource(word) && ![".yaml", ".yml"].contains(where: word.hasSuffix)

@@ -35,7 +35,7 @@ extension Sickness {
         }
         defer { raiseLimit() }
         // Without a healthy majority, the servers need only recover afterwards, with all sessions.
-        // Reference/FAULTS.md names the same limit for two candidates that nobody can join.
+        // Reference/FAULTS.md names the same limit for two candidates that no follower can join.
         let hasMajority =
             2 * count < voters.count && ailments != [.quorumPortBlocked, .quorumPortBlocked]
         let wait = sick.contains(leader) ? longestWait(ailments) : Sickness.second / 2

@@ -177,7 +177,7 @@ final class Sickness {
         }
     }
 
-    /// Stops whoever leads again and again, for about the leader timeout.
+    /// Pauses the present leader again and again, for about the leader timeout.
     private func stutter() -> Bounds {
         let longest = min(400, timeout) * 2
         for _ in 0..<4 {
