@@ -46,7 +46,8 @@ def test_roll_waits_for_a_pod_that_is_down(cluster: Namespace) -> None:
     writer = cluster.writer()
     with cluster.down(0):
         cluster.helm(THREE | {"image": {"tag": "mistyped"}})
-        assert f"until {cluster.pod(0)} is back" in cluster.event("a roll waits")
+        # After an election, the first pod may have waited too.
+        assert f"a roll waits: the quorum needs it until {cluster.pod(0)} is back" in cluster.event(f"{cluster.pod(2)} serves on")
         # Longer than the limit for a pod that hangs.
         time.sleep(130)
         assert "a roll waits" in cluster.aviary(1, "doctor", check=False)
