@@ -35,9 +35,11 @@ extension Sickness {
         }
         defer { raiseLimit() }
         // Without a healthy majority, the servers need only recover afterwards, with all sessions.
-        // Reference/FAULTS.md names the same limit for two candidates that no follower can join.
-        let hasMajority =
-            2 * count < voters.count && ailments != [.quorumPortBlocked, .quorumPortBlocked]
+        // Reference/FAULTS.md names the same limit for two sick servers that win elections in turns.
+        let winInTurns =
+            ailments == [.quorumPortBlocked, .quorumPortBlocked]
+            || ailments == [.lossyLinks, .lossyLinks] && sick.contains(leader)
+        let hasMajority = 2 * count < voters.count && !winInTurns
         let wait = sick.contains(leader) ? longestWait(ailments) : Sickness.second / 2
         return Bounds(
             wait: wait, sick: hasMajority ? sick : voters, sickWait: .max, releases: true,
