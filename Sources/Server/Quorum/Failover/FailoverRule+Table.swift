@@ -56,7 +56,7 @@ extension FailoverRule {
             .silentLeader,
             "The leader's heartbeat, which comes every \(text(\.heartbeat)), is overdue",
             "the silence limit: \(limit)",
-            "The follower suspects the leader, and tells the other voters. If a majority of all voters suspects it, they leave"
+            "The follower suspects the leader, and tells the other voters. If those that suspect it are a majority of all voters, they leave"
         ),
         (
             .votersLeft,
@@ -106,7 +106,7 @@ extension FailoverRule {
         ),
         (
             .returningLeader,
-            "A replaced leader is back on its old link, after a silence below \(text(\.pauseMax))",
+            "A replaced leader speaks again on its old link for votes, after a silence below \(text(\.pauseMax))",
             "for at least \(text(Times.silenceMemory))",
             "The silence limit rises to twice that silence, up to \(text { $0.silenceLimit(longestHarmless: $0.harmlessPauseMax) })"
         ),
