@@ -135,6 +135,12 @@ extension QuorumPeer {
         return "\(text), \((now - time) / 1000) s ago"
     }
 
+    /// Whether this server is in an election, or waits for a connection to or from its leader.
+    package var waitsForOthers: Bool {
+        !context.health.hasWrongTree && activity != .flushing
+            && (learner?.phase ?? .dialing) == .dialing
+    }
+
     /// Returns why this server serves no clients.
     package func obstacle(now: Int64) -> String {
         if context.health.hasWrongTree {

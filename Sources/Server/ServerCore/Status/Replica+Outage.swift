@@ -23,10 +23,11 @@ extension Replica {
         outageLog.since = since
         guard !outageLog.isLogged, time - since >= OutageLog.patienceSeconds * 1000 else { return }
         outageLog.isLogged = true
+        let advice =
+            ". A majority of the voters must run, and reach each other's election and quorum ports"
         log(
             .warning,
             "Server \(settings.server) has not served for \(OutageLog.patienceSeconds) s: "
-                + "\(peer.obstacle(now: time)). A majority of the voters must run, and reach each "
-                + "other's election and quorum ports")
+                + peer.obstacle(now: time) + (peer.waitsForOthers ? advice : ""))
     }
 }

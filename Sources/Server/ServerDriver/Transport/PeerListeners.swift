@@ -153,7 +153,8 @@ final class PeerListeners {
                     serverLog.write(
                         .warning,
                         "cannot listen on \(endpoint): \(error.inWords); trying again. "
-                            + "Check who has the port, and the address in the own server.N line. "
+                            + "Another program may use the port, or this server's server.N line "
+                            + "may have a wrong address. "
                             + "Behind NAT, set quorumListenOnAllIPs=true")
                 }
                 listeners.value.0.loop.scheduleTask(in: .milliseconds(100)) {
