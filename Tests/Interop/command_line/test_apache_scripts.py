@@ -163,6 +163,13 @@ def test_a_mistake_is_named_at_the_terminal_and_stops_nothing(mistake, cause, tm
 
 
 @pytest.mark.ours
+def test_status_and_the_shell_name_an_env_file_that_they_cannot_read(tmp_path):
+    steps = [START, "ln -s java.env conf/java.env", f"{STATUS} >/dev/null 2>said", "grep -q 'not used.*java.env' said",
+             f"bin/zkCli.sh {CLI} ls / >/dev/null 2>said", "grep -q 'not used.*java.env' said"]
+    assert scripts.play(tmp_path, "aviary", steps)[-6:-2] == ["exit 0"] * 4
+
+
+@pytest.mark.ours
 @pytest.mark.parametrize("files", [
     f"echo JAVA_TOOL_OPTIONS={CONS} >conf/java.env",
     f'cp -r conf "$TOP/etc"; echo "ZOOCFGDIR=$TOP/etc" >conf/zookeeper-env.sh; echo JVMFLAGS={CONS} >"$TOP/etc/zookeeper-env.sh"'])

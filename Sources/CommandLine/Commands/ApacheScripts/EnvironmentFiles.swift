@@ -134,8 +134,16 @@ struct EnvironmentFiles {
     /// Sources the files for `zkCli.sh`, whose user may not be able to read them.
     func sourceForShell() {
         source(isForStart: false)
-        guard let (environment, _) = try? read() else { return }
+        guard let environment = readOrWarn() else { return }
         for name in ["CLIENT_JVMFLAGS", "JVMFLAGS"] { ProcessEnvironment[name] = environment[name] }
+    }
+
+    /// Like `read`, for a command that can work without the files; nil after a warning.
+    func readOrWarn() -> ServerEnvironment? {
+        do { return try read().environment } catch {
+            Program.note("aviary: warning: the env files are not used: \(error)")
+            return nil
+        }
     }
 
     /// Returns the environment after the assignments in all files that no shell has sourced.

@@ -82,7 +82,7 @@ struct ServerScript {
         func text(_ file: String) throws -> String {
             try AtomicFile.read(file, in: POSIXFileSystem()).map(FileText.decode) ?? ""
         }
-        let environment = try? EnvironmentFiles(beside: path).read().environment
+        let environment = EnvironmentFiles(beside: path).readOrWarn()
         var placed = ServerConfiguration.parse(
             try text(path), file: path, environment: environment ?? ServerEnvironment()
         ).configuration
