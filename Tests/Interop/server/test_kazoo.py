@@ -13,7 +13,10 @@ from harness import places, server as servers
 
 FOLDER = places.INTEROP / "kazoo_suite"
 # At least so many tests must pass. `make reference PYTEST='-k kazoos_own'` shows how many pass with Apache ZooKeeper 3.9.5.
-PASSES = 487
+PASSES = 484
+# All but two tests with a race. test_lock waits to see a free lock, and hangs if the next contender is faster. test_invalid_sasl_auth
+# gets another exception if the server refuses the login before kazoo's start() has woken up.
+SOUND = "(not KazooLockTests or test_lock_ or read_lock or write_lock or rw_lock) and not test_invalid_sasl_auth"
 
 
 def command(kind, folder):
@@ -38,7 +41,7 @@ def run(kind, folder, *tests, before=(), **more):
     # If CI is set, kazoo also tests the settings of its own CI machines.
     environment.pop("CI", None)
     ran = subprocess.run([*before, sys.executable, "-m", "pytest", "-p", "kazoo_adapter", "-p", "no:cacheprovider", "-W", "ignore", "-q",
-                          "-rfE", "--tb=short", *(tests or ("--pyargs", "kazoo.tests"))],
+                          "-rfE", "--tb=short", "-k", SOUND, *(tests or ("--pyargs", "kazoo.tests"))],
                          cwd=folder, env=environment, text=True, capture_output=True)
     print(ran.stdout[-6000:], ran.stderr[-2000:])
     counted = re.search(r"passed (\d+) failed (\d+) skipped (\d+)\s*$", ran.stdout)
@@ -48,20 +51,10 @@ def run(kind, folder, *tests, before=(), **more):
     return int(counted[1]), sorted(set(failed))
 
 
-def run_patiently(kind, folder, *tests):
-    """Runs tests of kazoo. They wait for fixed times, and need their threads to run in time. So failed tests get two more runs."""
-    passed, failed = run(kind, folder, *tests)
-    for _ in range(2):
-        if failed:
-            again, failed = run(kind, folder, *failed)
-            passed += again
-    return passed, failed
-
-
 @pytest.mark.budget(240)
 def test_some_of_kazoos_own_tests_pass(tmp_path, under_test):
     names = ("counter", "election", "party", "queue")
-    passed, failed = run_patiently(under_test, tmp_path, "--pyargs", *(f"kazoo.tests.test_{name}" for name in names))
+    passed, failed = run(under_test, tmp_path, "--pyargs", *(f"kazoo.tests.test_{name}" for name in names))
     assert failed == [] and passed > 20
 
 
@@ -76,6 +69,6 @@ def test_kazoos_locks_and_elections_pass_inside_aviary_test(tmp_path):
 
 @pytest.mark.budget(1500)
 def test_all_of_kazoos_own_tests_pass(tmp_path, under_test):
-    passed, failed = run_patiently(under_test, tmp_path)
+    passed, failed = run(under_test, tmp_path)
     assert failed == []
     assert passed >= PASSES
