@@ -120,6 +120,21 @@ def test_commands_do_what_the_page_says(page, reader, tmp_path):
         assert is_like(text, lines), f"{page.name}, line {line} prints:\n{text}"
 
 
+def test_the_steps_for_noauth_replace_a_lost_password(reader, tmp_path):
+    section = (MANUAL / "Guides/EMERGENCY.md").read_text().split("## NoAuth")[1].split("\n## ")[0]
+    shell, *typed = re.findall(r"`((?:aviary|addauth|getAcl|setAcl) [^`]*)`", section)
+    subprocess.run(["aviary", "up", "--detach", "-e", "orders"], env=reader[1], stdin=subprocess.DEVNULL, check=True)
+
+    def session(*lines):
+        ran = subprocess.run(shell.split(), env=reader[1], input="\n".join(lines), text=True, capture_output=True)
+        return ran.stdout + ran.stderr
+    session("addauth digest NAME:lost", "create /PATH treasure auth::cdrwa")
+    administrator = (tmp_path / ".local/state/aviary/orders/operator").read_text().strip()
+    assert "'digest,'NAME:" in session(*(line.replace("super:PASSWORD", administrator) for line in typed))
+    assert "treasure" in session("addauth digest NAME:NEW", "get /PATH")
+    assert "Insufficient permission" in session("addauth digest NAME:lost", "get /PATH")
+
+
 def test_the_readme_shows_what_its_first_commands_print(reader):
     """Numbers and roles differ from run to run, and a busy machine adds remarks. `make pictures` writes the text again."""
     def form(text):
