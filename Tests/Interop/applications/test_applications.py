@@ -12,6 +12,7 @@ from harness.applications.application import PATIENCE
 from harness.applications.clickhouse import ClickHouse
 from harness.applications.curator import Curator
 from harness.applications.patroni import Patroni
+from harness.applications.solr import Solr
 from harness.applications.spark import Spark
 from harness.launcher import aviary  # noqa: F401
 
@@ -90,6 +91,12 @@ def test_spark_with_a_standby_master(scenario):
 @pytest.mark.skipif(not shutil.which("micromamba"), reason="needs micromamba to install PostgreSQL")
 def test_patroni_with_a_replica(scenario):
     for step, noticed in scenario(Patroni).items():
+        assert noticed.lost_sessions == noticed.exits == 0, step
+
+
+@pytest.mark.skipif(not shutil.which("micromamba"), reason="needs micromamba to install Solr")
+def test_solr_with_two_replicas(scenario):
+    for step, noticed in scenario(Solr).items():
         assert noticed.lost_sessions == noticed.exits == 0, step
 
 

@@ -31,8 +31,10 @@ class Noticed:
         return Noticed(*(now - then for now, then in zip(dataclasses.astuple(self), dataclasses.astuple(earlier))))
 
 
-def http(port: int, path: str, body: str | None = None, method: str | None = None) -> str:
+def http(port: int, path: str, body: str | None = None, method: str | None = None, content_type: str | None = None) -> str:
     request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body.encode() if body else None, method=method)
+    if content_type:
+        request.add_header("Content-Type", content_type)
     try:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
             return str(answer.read().decode())
