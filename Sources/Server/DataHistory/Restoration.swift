@@ -93,7 +93,7 @@ package struct Restoration {
             }
         // The time of a snapshot is unknown, and before the first one there was perhaps no ensemble.
         if case .time = moment, bound == .zero { throw try refusal(earliest: nil) }
-        if beginsEmpty { try checkLog() } else { try chooseSnapshot(upTo: bound) }
+        if beginsEmpty { try checkLog() } else { try chooseSnapshot(upTo: bound, for: moment) }
         if let known = place.known.last, !known.isEpochStart, known > max(end, target),
             bound.map({ $0 > target }) ?? true, leftOutCount == 0, damage.isEmpty
         {
@@ -207,7 +207,26 @@ package struct Restoration {
             last = place.snapshots.last { $0.zxid <= zxid }.map { max(last, $0.zxid) } ?? last
         }
         guard place.hasGap(between: last, and: next) else { return }
-        throw StorageError(
+        throw gap(between: last, and: next)
+    }
+
+    /// Throws if the snapshot may hold transactions from after a time.
+    ///
+    /// Only a log has the times of transactions. A new backup has none yet, and a server that was away
+    /// may have got a snapshot that goes beyond its log.
+    private func checkSnapshot(_ listing: SnapshotListing, isBefore time: Int64) throws {
+        // A new leader names its snapshot after the start of its epoch, which is no transaction.
+        let last = snapshot.zxid.isEpochStart ? listing.latestZxid : snapshot.zxid
+        guard target == .zero || min(last, snapshot.zxid) > target else { return }
+        if let written = FileChange.nanoseconds(snapshot.path), written / 1_000_000 <= time {
+            return
+        }
+        guard target > .zero else { throw try refusal(earliest: snapshot.zxid) }
+        throw gap(between: target, and: snapshot.zxid)
+    }
+
+    private func gap(between last: Zxid, and next: Zxid) -> StorageError {
+        StorageError(
             .notFound,
             "has nothing between \(last) and \(next). Go to one of these: --to \(last), or --to \(next)",
             path: place.logs.first?.directory ?? "")
@@ -229,7 +248,7 @@ package struct Restoration {
     ///
     /// A server goes on while it writes a snapshot, so a snapshot may hold later transactions than
     /// its name says.
-    private mutating func chooseSnapshot(upTo bound: Zxid?) throws {
+    private mutating func chooseSnapshot(upTo bound: Zxid?, for moment: Moment?) throws {
         var problem: (zxid: Zxid, error: StorageError)?
         var partial: (file: DataFile, end: Zxid, sessions: Set<SessionID>)?
         var earliest: Zxid?
@@ -259,6 +278,7 @@ package struct Restoration {
                 continue
             }
             (snapshot, snapshotSessions) = (file, sessions)
+            if case .time(let time) = moment { try checkSnapshot(listing, isBefore: time) }
             if target < file.zxid { (target, time) = (file.zxid, nil) }
             end = max(end, target)
             // All that a snapshot has was in the log before, unless a leader has sent it.

@@ -198,6 +198,20 @@ def test_data_of_apache_3_8_goes_back_to_any_moment(aviary: Run, make_server: Ma
     assert "second" in children_after_restore(aviary, make_server(folder="second"), server.data, "--to", hex(second))
 
 
+def test_a_backup_from_after_the_accident_does_not_stand_for_an_earlier_time(aviary: Run, kazoo: Connect, tmp_path: Path) -> None:
+    client = kazoo(start_ensemble(aviary, tmp_path, "orders"))
+    created = client.create("/app", b"good", include_data=True)[1].ctime
+    moment = time.strftime("%FT%T", time.gmtime(created // 1000 + 1))
+    eventually(lambda: client.set("/", b"").mtime > created + 2000, 30, "a later second")
+    client.delete("/app")
+    succeed(aviary, "backup", tmp_path / "late", "--once")
+    code, _, err = aviary("restore", str(tmp_path / "late"), "--to", moment, "--plan")
+    assert code != 0 and "does not reach back" in err, err
+    succeed(aviary, "restore", "--to", moment, "--path", "/app")
+    client.sync("/")
+    assert client.get("/app")[0] == b"good"
+
+
 def test_a_clock_that_was_ahead_is_named(aviary: Run, make_server: MakeServer, tmp_path: Path) -> None:
     server = make_server()
     create_in_one_run(server, "/first")

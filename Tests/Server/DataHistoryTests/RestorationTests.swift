@@ -97,6 +97,35 @@ func `a history ends at the moment, and then skips epochs`(moment: Moment?, zxid
     #expect(throws: StorageError.self) { try disk.restoration(to: .zxid(Zxid(12))) }
 }
 
+@Test(arguments: [0, 9] as [Int64])
+func `a time is refused if no log says when the snapshot was`(zxid: Int64) throws {
+    let disk = try HistoryDisk()
+    try disk.snapshot(zxid)
+    let error = #expect(throws: StorageError.self) { try disk.restoration(to: .time(2000)) }
+    #expect(error?.message.hasPrefix("does not reach back") == true)
+    #expect(try disk.restoration(to: nil).target == Zxid(zxid))
+}
+
+@Test func `a time is refused if the snapshot goes beyond the log`() throws {
+    let disk = try HistoryDisk()
+    try disk.snapshot(0)
+    try disk.log(1...3)
+    try disk.snapshot(9)
+    let error = #expect(throws: StorageError.self) { try disk.restoration(to: .time(5000)) }
+    #expect(error?.message.hasSuffix("--to 0x3, or --to 0x9") == true)
+    #expect(try disk.restoration(to: .zxid(Zxid(3))).target == Zxid(3))
+    #expect(try disk.restoration(to: .zxid(Zxid(9))).target == Zxid(9))
+    #expect(try disk.restoration(to: .time(2500)).target == Zxid(2))
+}
+
+@Test func `the snapshot of a new epoch without transactions refuses no time`() throws {
+    let disk = try HistoryDisk()
+    try disk.snapshot(0)
+    try disk.log(1...3)
+    try disk.snapshot(1 << 32)
+    #expect(try disk.restoration(to: .time(5000)).leftOutCount == 0)
+}
+
 @Test func `a directory with data is never overwritten`() throws {
     let disk = try HistoryDisk()
     try disk.snapshot(0)
