@@ -62,10 +62,16 @@ def taken(aviary, ensemble, replacer, product, *words):
 
 
 def common_digests(servers):
-    """The number of transactions after which all these servers have computed a digest of their data. Each time it must be the same one."""
+    """The number of transactions after which all these servers have computed a digest of their data. Each time it must be the same one.
+
+    Apache ZooKeeper records wrong digests while it replays writes over its leader's fuzzy snapshot, and `hash` keeps showing them.
+    So only its newest digest counts. A real difference stays in the tree, and shows there too.
+    """
     shown = [dict(line.split(": ") for line in server.word("hash").splitlines()) for server in servers]
-    common = set.intersection(*map(set, shown))
-    differing = {zxid: [each[zxid] for each in shown] for zxid in common if len({each[zxid] for each in shown}) > 1}
+    ours = [each for server, each in zip(servers, shown) if "aviary" in server.word("srvr").lower()]
+    common = sorted(set.intersection(*map(set, shown)), key=lambda zxid: int(zxid, 16))
+    compared = {zxid: [each[zxid] for each in (shown if zxid == common[-1] else ours)] for zxid in common}
+    differing = {zxid: digests for zxid, digests in compared.items() if len(set(digests)) > 1}
     assert not differing, f"{servers}: {differing}"
     return len(common)
 
