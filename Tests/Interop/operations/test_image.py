@@ -359,7 +359,8 @@ def test_zkserver_script_starts_and_stops_the_server_in_a_container(engine):
     script = ("mkdir -p /data/conf && printf 'dataDir=/data\\nclientPort=2199\\n' > /data/conf/zoo.cfg && "
               "zkServer.sh --config /data/conf start && tail -F /logs/*.out")
     server = engine.run("--user", "0", "--read-only", engine.image, "bash", "-c", script).wait_ready()
-    assert "Starting zookeeper ... STARTED" in server.log
+    # The script polls the server, so this test can see it ready first.
+    eventually(lambda: "Starting zookeeper ... STARTED" in server.log, 60, "the script's line STARTED")
     assert "Mode: standalone" in server.exec("zkServer.sh", "status")
     assert server.exec("stat", "-c", "%u", "/data/version-2") == "1000"
     eventually(lambda: server.inspect()["State"]["Health"]["Status"] == "healthy", 60, "the health status `healthy`", every=0.2)
