@@ -6,6 +6,7 @@ import shlex
 import shutil
 import socket
 import subprocess
+import warnings
 
 from conformance import zkwire
 
@@ -93,13 +94,20 @@ class Guest:
 
     def boot(self, megabytes: int = 512) -> None:
         """Returns when the shell answers. The volume is not attached yet."""
+        console = self.folder / "console.log"
         self.start(megabytes)
-        # qemu 7.2 itself sometimes crashes while a kernel starts on several cores.
-        if not (line := self.shell.readline()) and self.process.wait() < 0:
+        # qemu 7.2 itself sometimes crashes while a kernel starts on several cores, and a rare boot hangs. Our server has not run by then.
+        if not self.is_ready():
+            warnings.warn(f"the guest boots a second time; the console of the first:\n{console.read_text(errors='replace')}", stacklevel=2)
             self.cut_power()
             self.start(megabytes)
-            line = self.shell.readline()
-        assert "ready" in line, (self.folder / "console.log").read_text()
+            assert self.is_ready(), console.read_text(errors="replace")
+
+    def is_ready(self) -> bool:
+        try:
+            return "ready" in self.shell.readline()
+        except TimeoutError:
+            return False
 
     def start(self, megabytes: int) -> None:
         ours, theirs = socket.socketpair()
