@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from harness import places
+from harness import clients, places
 from harness.server import java_command
 from harness.waiting import eventually
 
@@ -250,7 +250,7 @@ def test_a_single_command_has_the_streams_and_exit_codes_of_the_apache_shell(ser
     def theirs(*words):
         ran = subprocess.run([*apache_shell(server.folder, server.address), *words], text=True, stdin=subprocess.DEVNULL,
                              capture_output=True, timeout=40)
-        out = re.sub(r"Connecting to .*\n|\nWATCHER::\n|\nWatchedEvent .*\n", "", ran.stdout)
+        out = clients.without_events(ran.stdout)
         return ran.returncode, out, re.sub(r"org\.apache\.commons\.cli\.\w+Exception: ", "", ran.stderr)
 
     for words in (["ls", "/"], ["get", "/nope"], ["get"], ["get", "-z", "/"], ["ls", "nope"], ["getAcl", "/"]):

@@ -3,7 +3,7 @@ import subprocess
 
 import pytest
 
-from harness import places
+from harness import clients, places
 from harness.certificates import Authority
 from harness.server import java_command
 
@@ -96,7 +96,7 @@ def test_the_same_file_works_in_zkcli_and_here_with_a_server_of_apache(secure, a
     theirs = subprocess.run(command, text=True, stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
     assert ours[0] == theirs.returncode == 0, (ours, theirs)
     assert "sasl: bob\n" in ours[1] and "x509: CN=heron" in ours[1]
-    assert theirs.stdout.endswith(ours[1]), (ours[1], theirs.stdout)
+    assert clients.without_events(theirs.stdout) == ours[1], (ours[1], theirs.stdout)
 
 
 def test_verbs_for_scripts_use_the_same_file(secure, authority, tmp_path):

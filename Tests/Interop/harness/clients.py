@@ -1,6 +1,7 @@
 """Several clients: kazoo, the shell of Apache ZooKeeper, and a program that uses its C library."""
 import contextlib
 import os
+import re
 import subprocess
 
 from kazoo.client import KazooClient
@@ -43,6 +44,11 @@ def zkcli_once(address, *words, seconds=40):
     ran = subprocess.run([str(places.ZKCLI), "-server", address, *words], text=True, stdin=subprocess.DEVNULL,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=seconds, env=environment)
     return ran.returncode, ran.stdout
+
+
+def without_events(output):
+    """The stdout of the Apache shell without its greeting and events. Another thread prints the events, before or after any line."""
+    return re.sub(r"Connecting to .*\n|\nWATCHER::\n|\nWatchedEvent .*\n", "", output)
 
 
 def c_client(*arguments, seconds=40):
