@@ -284,8 +284,10 @@ def test_commands_in_a_pod_mean_its_ensemble(three: Namespace) -> None:
     assert not [each for each in json.loads(three.aviary(0, "doctor", "--json")) if each["severity"] == "error"]
     assert json.loads(three.aviary(0, "top", "--by", "client", "--once", "--json"))
     copy = "/bitnami/zookeeper/copy"
+    # `history` also succeeds for a copy that does not have the znode yet.
+    is_copied = f'[ -n "$(aviary history /seen --data {copy})" ]'
     three.kubectl("exec", three.pod(0), "--", "sh", "-c",
-                  f"aviary backup {copy} & for try in $(seq 60); do sleep 1; aviary history /seen --data {copy} && break; done; kill $!; wait")
+                  f"aviary backup {copy} & for try in $(seq 60); do sleep 1; {is_copied} && break; done; kill $!; wait")
     assert "created" in three.aviary(0, "history", "/seen", "--data", copy)
 
 

@@ -110,10 +110,11 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
         assert ("preAllocSize=54321" in cluster.kubectl("logs", cluster.pod(0))) == (stage == "changed")
         assert secrets() == first
         say(f"last Helm release, {stage}: {writer.pause()} s")
-        cluster.aviary(0, "cli", "create", f"/{stage}", stage)
+        # By default the shell waits only 5 s for a session.
+        cluster.aviary(0, "cli", "-waitforconnection", "create", f"/{stage}", stage)
         seen = eventually(lambda: json.loads(in_backup("history", f"/{stage}", "--data", "/backup/zookeeper", "--json")), 180, "the backup", 2)
         moments[stage] = seen["zxid"]
-        cluster.aviary(0, "cli", "delete", f"/{stage}")
+        cluster.aviary(0, "cli", "-waitforconnection", "delete", f"/{stage}")
 
     def restore(stage: str) -> None:
         in_backup("restore", "/backup/zookeeper", "--to", moments[stage], "--path", f"/{stage}", "--server", cluster.name,

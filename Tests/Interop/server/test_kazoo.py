@@ -13,10 +13,11 @@ from harness import places, server as servers
 
 FOLDER = places.INTEROP / "kazoo_suite"
 # At least so many tests must pass. `make reference PYTEST='-k kazoos_own'` shows how many pass with Apache ZooKeeper 3.9.5.
-PASSES = 484
-# All but two tests with a race. test_lock waits to see a free lock, and hangs if the next contender is faster. test_invalid_sasl_auth
-# gets another exception if the server refuses the login before kazoo's start() has woken up.
-SOUND = "(not KazooLockTests or test_lock_ or read_lock or write_lock or rw_lock) and not test_invalid_sasl_auth"
+PASSES = 483
+# All but three tests with a race. test_lock waits to see a free lock, and hangs if the next contender is faster. test_invalid_sasl_auth
+# gets another exception if the server refuses the login before kazoo's start() has woken up. test_connection_dropped fails if
+# its write is answered before it drops the connection.
+SOUND = "(not KazooLockTests or test_lock_ or read_lock or write_lock or rw_lock) and not test_invalid_sasl_auth and not test_connection_dropped"
 
 
 def command(kind, folder):
