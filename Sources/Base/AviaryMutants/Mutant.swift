@@ -175,7 +175,7 @@ package enum Mutant: String, CaseIterable, Sendable {
     case replacedHistoryDeleted
     /// A server cuts a log in place although a former history shares the file.
     case sharedLogCut
-    /// A purge also removes histories that only an operator may delete.
+    /// A server also removes histories that only an operator may delete.
     case divergedHistoryPurged
     /// A server raises no alarm if the leader lacks proposals of its own epoch.
     case ownEpochCutSilently
@@ -183,8 +183,24 @@ package enum Mutant: String, CaseIterable, Sendable {
     case cutBeforeComparison
     /// A server raises no alarm if the leader lacks transactions that it has seen committed.
     case commitsCutSilently
-    /// A server ignores that the leader's history passes its own over.
-    case forkIgnored
+    /// A server takes equal zxids for equal transactions, whatever the marks of their epochs say.
+    case marksIgnored
+    /// A server raises no alarm if the leader's marks pass its commits over.
+    case passedCommitsCut
+    /// A server keeps no copy of a log whose end the leader lacks.
+    case missingEndDeleted
+    /// A server keeps a copy of a log that the leader has.
+    case containedHistoryCopied
+    /// A server keeps every copy for which there is no proof.
+    case cutsPileUp
+    /// A standalone server continues an epoch under the mark of that epoch's leader.
+    case standaloneKeepsMarks
+    /// A restart lets a server lead with a history that it has rejected.
+    case rejectionForgotten
+    /// A learner serves clients while its tree differs from the leader's.
+    case doubtedTreeServed
+    /// A learner whose tree differs waits until a majority answers.
+    case absentVoterAwaited
     /// A server raises no alarm if the top of the leader's tree cannot have come from its own.
     case otherTreeTakenSilently
     /// Empty servers do not vote for a server that has run standalone.

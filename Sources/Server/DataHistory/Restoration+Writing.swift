@@ -108,6 +108,9 @@ extension Restoration {
         }
         try log.commit()
         let epochs = EpochFiles(directories, in: fileSystem)
+        // A directory without logs and snapshots can still have the notes about them.
+        try epochs.rejection.remove()
+        try EpochMarksFile(directories, in: fileSystem).remove()
         try epochs.writeAccepted(epoch)
         try epochs.writeCurrent(epoch)
         let next = nextEpoch(at: time)

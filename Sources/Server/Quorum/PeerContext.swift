@@ -54,6 +54,8 @@ struct PeerContext {
     var heldEpoch: Epoch?
     /// The zxid at which an administrator has last restored a snapshot on this server.
     var restoredAt: Zxid?
+    /// What the last leader's first order has proved about this server's history.
+    var historyProof = HistoryProof.unknown
     /// What this server knows about its own disk, process and links.
     var health = Health()
     /// What has happened since this server last served.

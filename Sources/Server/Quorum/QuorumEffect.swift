@@ -58,8 +58,8 @@ package enum QuorumEffect: Equatable, Sendable {
     /// Blocks and saves a durable snapshot of the database in memory, at its present zxid. Log
     /// segments that a restart would replay over the snapshot are moved away.
     case saveSnapshot(Zxid)
-    /// The leader lacks committed transactions of the history that ends with `last`, so only an
-    /// operator may delete the files that the next `saveSnapshot` sets aside.
+    /// Writes that the leader has another history than the one that ends with `last`; durable when the
+    /// effect completes. Only an operator may delete the files that the next `saveSnapshot` sets aside.
     case keepDivergedHistory(last: Zxid)
     /// Sends the present tree on this quorum link, before all later packets of the link. If that
     /// takes long, `snapshotAdvanced` reports the progress.

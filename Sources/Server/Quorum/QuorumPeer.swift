@@ -56,6 +56,7 @@ package struct QuorumPeer {
             membership: membership, lastSeen: lastSeen, isReadable: isReadable)
         self.election = Election(me: settings.myID)
         self.mesh = ElectionMesh(me: settings.myID)
+        context.health.hasWrongTree = history.isRejected && !Mutant.rejectionForgotten.isOn
     }
 
     /// Begins the first election.
@@ -189,6 +190,7 @@ package struct QuorumPeer {
         election.mayBegin = false
         guard !context.history.hasDatabase else { return }
         context.history.begin()
+        context.historyProof = .unknown
         context.effects.add(.saveSnapshot(.zero))
         look()
     }

@@ -100,6 +100,8 @@ package struct QuorumSettings: Equatable, Sendable {
     package var differenceSynchronizationsMax = 100
     /// Whether every learner gets a snapshot; for tests.
     package var sendsSnapshotsOnly = false
+    /// Whether learners get the `EpochMarks`; a simulated leader without them stands for Apache ZooKeeper.
+    package var sendsMarks = true
     /// Whether the greeting on election links lists all addresses of this server
     /// (`multiAddress.enabled`).
     ///
@@ -179,6 +181,10 @@ package struct QuorumHistory: Equatable, Sendable {
     package var firstEpoch = Epoch.zero
     /// A transaction that this server has seen committed; zero if it knows none.
     package var committed = Zxid.zero
+    /// The marks of the epochs, up to `lastLogged`; nil if none is known.
+    package var marks: EpochMarks?
+    /// Whether this server has found that the others have another history or tree, and has no copy yet.
+    package var isRejected = false
 
     /// Makes the history of a disk.
     package init(

@@ -143,7 +143,9 @@ package struct LostMajority: Equatable, Sendable {
     ///
     /// One that has the history of an interrupted recovery has lost that of the former members.
     private var intact: Set<ServerID> {
-        let whole = remains.filter { $0.damage == nil && attempt?.hasWritten($0) != true }
+        let whole = remains.filter {
+            $0.damage == nil && !$0.isRejected && attempt?.hasWritten($0) != true
+        }
         return Set(whole.compactMap(\.server))
     }
 
@@ -204,7 +206,7 @@ package struct LostMajority: Equatable, Sendable {
             best = place
         }
         for (place, each) in remains.enumerated() where each.epoch == nil {
-            if let best, each.last <= remains[best].last { continue }
+            if let best, each.last <= remains[best].last, !remains[best].isRejected { continue }
             best = place
         }
         return best

@@ -139,6 +139,7 @@ extension Remains {
 
     private mutating func read(_ files: EpochFiles) throws(StorageError) {
         let logged = max(last.epoch, .zero)
+        isRejected = try files.rejection.read() != nil
         do throws(StorageError) {
             let stored = try files.stored()
             promised = stored.accepted

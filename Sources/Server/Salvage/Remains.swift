@@ -23,6 +23,8 @@ package struct Remains: Equatable, Sendable {
     package var isRestored = false
     /// Why a part of what the server had cannot be read; nil if all can.
     package var damage: StorageError?
+    /// Whether the server has found that the others have another history or tree, and had no copy yet.
+    package var isRejected = false
     /// The members that the history names, ascending by version.
     package var members: [Membership] = []
     /// The sessions that are open at the end, and all owners of ephemeral znodes.
@@ -50,8 +52,9 @@ package struct Remains: Equatable, Sendable {
 
     /// Returns whether an election would prefer this history.
     ///
-    /// Of two equal ones, the undamaged one is better.
+    /// Of two equal ones, the undamaged one is better. A rejected one is the last choice.
     func isBetter(than other: Remains) -> Bool {
+        guard isRejected == other.isRejected else { return other.isRejected }
         let own = (epoch ?? .zero, last)
         let others = (other.epoch ?? .zero, other.last)
         return own > others || own == others && isWhole && !other.isWhole

@@ -43,6 +43,8 @@ package struct EpochFiles: Sendable {
     private let currentPath: String
     private let firstPath: String
     private let nextPath: String
+    /// The file that forbids this server to lead with the history of these epochs.
+    package let rejection: RejectionFile
 
     /// Makes the files of these directories; does not read them yet.
     package init(_ directories: DataDirectories, in fileSystem: any FileSystem) {
@@ -56,6 +58,7 @@ package struct EpochFiles: Sendable {
         self.currentPath = snapshots + "/currentEpoch"
         self.firstPath = snapshots + "/firstEpoch"
         self.nextPath = snapshots + "/nextEpoch"
+        self.rejection = RejectionFile(beside: snapshots, in: fileSystem)
     }
 
     /// Replaces the promised epoch; durable on return.
@@ -78,9 +81,8 @@ package struct EpochFiles: Sendable {
         for (epoch, path) in [(origin.first, firstPath), (origin.next, nextPath)] {
             if epoch > .zero {
                 try write(epoch, to: path)
-            } else if try fileSystem.exists(path) {
-                try fileSystem.remove(path)
-                try fileSystem.syncDirectory(AtomicFile.parent(of: path))
+            } else {
+                try AtomicFile.remove(path, in: fileSystem)
             }
         }
     }

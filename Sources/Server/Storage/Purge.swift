@@ -22,10 +22,7 @@ package enum Purge {
             found += 1
         }
         guard let oldestKept else { return [] }
-        let removed = try run(directories, before: oldestKept, in: fileSystem)
-        // What the server has cut off stays as long as its logs would have stayed.
-        guard found >= max(keptCount, keptCountMin) else { return removed }
-        return try removed + FormerHistory.purge(directories, before: oldestKept, in: fileSystem)
+        return try run(directories, before: oldestKept, in: fileSystem)
     }
 
     /// Removes the history before a snapshot, and returns the removed paths.

@@ -111,7 +111,9 @@ struct MutantHunt {
             [
                 .cutEndDeleted, .replacedHistoryDeleted, .sharedLogCut, .divergedHistoryPurged,
                 .ownEpochCutSilently, .commitsCutSilently, .otherTreeTakenSilently,
-                .standaloneRefused, .emptyServersStand, .forkIgnored, .cutBeforeComparison,
+                .standaloneRefused, .emptyServersStand, .cutBeforeComparison, .marksIgnored,
+                .passedCommitsCut, .missingEndDeleted, .containedHistoryCopied, .cutsPileUp,
+                .standaloneKeepsMarks, .rejectionForgotten, .doubtedTreeServed, .absentVoterAwaited,
             ].contains(self)
         }
 

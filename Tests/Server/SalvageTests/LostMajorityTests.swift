@@ -232,3 +232,14 @@ func `after an interruption, the first report counts`(voters: [Int]) throws {
     let alone = try LostMajority(inForce: [five], remains: [part]).report(without: ids(2, 3, 4, 5))
     #expect(alone.partlyThrough == part.partlyThrough && alone.endsSessions)
 }
+
+@Test func `a rejected history is no part of a majority, and is the last choice`() throws {
+    var rejected = disk(2, 4, (4, 9))
+    rejected.isRejected = true
+    var disaster = LostMajority(
+        inForce: [members([1, 2, 3])], remains: [disk(1, 4, (4, 7)), rejected])
+    let report = try disaster.report(without: ids(3))
+    #expect(!report.isComplete && report.source == 0)
+    disaster.remains = [rejected]
+    #expect(try disaster.report(without: ids(1, 3)).last == rejected.last)
+}

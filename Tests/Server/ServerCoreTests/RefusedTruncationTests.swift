@@ -74,7 +74,7 @@ struct RefusedTruncationTests {
         #expect(!holds(leader.replica.tree, .named(after: Self.own[0])))
         let after = try names(leader).filter { !$0.hasSuffix("Epoch") }
         let hex = Self.common[2].hex
-        #expect(Set(after) == ["snapshot.\(hex)", "cut-\(hex)"])
+        #expect(Set(after) == ["snapshot.\(hex)", "cut-\(hex)", "epochMarks"])
     }
 
     @Test func `a crash before the snapshot is saved keeps the old data`() throws {

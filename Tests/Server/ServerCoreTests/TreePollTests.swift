@@ -1,21 +1,88 @@
 import AviaryRecords
 import Quorum
+import Storage
 import Testing
 
 @testable import ServerCore
 
-// Which answers speak against the tree of a server.
+/// What a learner does while its tree differs from the leader's.
+struct TreePollTests {
+    private static let last = Zxid(0x1_0000_0001)
 
-@Test func `only equal answers to an open question count against a tree`() {
-    var poll = TreePoll()
-    func answer(_ server: Int64, at zxid: Int64, _ digest: UInt64) -> [Int64] {
-        let report = DigestReport(Zxid(zxid), digest, isQuestion: false)
-        return poll.opponents(after: report, of: ServerID(server)).map(\.rawValue).sorted()
+    /// Returns a follower that has got a transaction with another digest.
+    private func doubting() throws -> ScriptedLeader {
+        let disk = try PreparedDisk()
+        try disk.writeSnapshot(.zero)
+        try disk.writeLog([Self.last])
+        let leader = try ScriptedLeader(disk.fileSystem)
+        try leader.elect()
+        leader.establish(Epoch(2), last: Self.last)
+        #expect(leader.replica.isServing)
+        var transaction = Transaction.creation(Zxid(0x2_0000_0001))
+        transaction.digest = TransactionDigest(treeDigest: 1)
+        leader.say(.proposal, transaction.header.zxid, transaction.encoded)
+        leader.say(.commit, transaction.header.zxid)
+        return leader
     }
-    poll.ask([DigestLogEntry(zxid: Zxid(7), digest: 10)], now: 0)
-    #expect(answer(1, at: 7, 10) == [])
-    #expect(answer(2, at: 8, 11) == [])
-    #expect(answer(3, at: 7, 12) == [3])
-    #expect(answer(4, at: 7, 11) == [4])
-    #expect(answer(5, at: 7, 11) == [4, 5])
+
+    private func rejecting() throws -> ScriptedLeader {
+        let leader = try doubting()
+        leader.pass(1)
+        leader.pass(TreePoll.timeout)
+        return leader
+    }
+
+    @Test func `it serves no client, and gives up its tree if no majority answers`() throws {
+        let leader = try doubting()
+        #expect(!leader.replica.isServing && leader.replica.role == .following(ServerID(2)))
+        #expect(try rejecting().replica.role == .looking)
+    }
+
+    @Test func `after a restart it still asks for a copy, and keeps its files`() throws {
+        let files = try rejecting().fileSystem
+        files.crash(seed: 1)
+        let leader = try ScriptedLeader(files)
+        try leader.elect()
+        leader.offer(Epoch(3))
+        leader.say(.diff, Zxid(0x2_0000_0001))
+        leader.offer(Epoch(3))
+        #expect(try leader.takePackets().last?.zxid == Zxid.none)
+        leader.say(.snapshot, Zxid(0x2_0000_0001))
+        leader.send(DatabaseStream.stream([]), on: try #require(leader.link))
+        leader.say(.newLeader, Epoch(3).start)
+        leader.say(.upToDate, .none)
+        let names = try PreparedDisk(files).names
+        #expect(leader.replica.isServing)
+        #expect(names.contains("differing-200000001") && !names.contains("rejectedHistory"))
+    }
+
+    @Test func `it does not start standalone with that tree`() throws {
+        let files = try rejecting().fileSystem
+        let alone = try ScriptedLeader(files) { $0.quorum = nil }
+        #expect(alone.fatal?.contains("aviary recover") == true)
+    }
+
+    @Test func `only an answer from after the difference confirms the tree`() {
+        var poll = TreePoll()
+        _ = poll.differed(at: Zxid(200), now: 0)
+        poll.confirmed(at: Zxid(128))
+        #expect(poll.isInDoubt)
+        poll.confirmed(at: Zxid(200))
+        _ = poll.differed(at: Zxid(201), now: 0)
+        #expect(!poll.isInDoubt)
+    }
+
+    @Test func `a copy that differs at once is kept, and one that differs later waits`() {
+        for agreesFirst in [false, true] {
+            var poll = TreePoll()
+            _ = poll.differed(at: Zxid(1), now: 0)
+            let first = poll.gaveUp()
+            poll.replacedTree()
+            if agreesFirst { poll.agreed() }
+            _ = poll.differed(at: Zxid(2), now: 0)
+            #expect(poll.isInDoubt == agreesFirst)
+            let second = poll.gaveUp()
+            #expect(first == 0 && second > 0)
+        }
+    }
 }

@@ -30,9 +30,9 @@ struct FormerHistoryTests {
     }
 
     @discardableResult
-    private func replace(by zxid: Int64, as kind: FormerHistory.Kind) throws -> FormerHistory? {
+    private func replace(by zxid: Int64, as kind: FormerHistory.Kind?) throws -> FormerHistory? {
         try disk.directories.replaceHistory(
-            keepingFormerAs: .init(kind, Zxid(zxid)), in: files, isNotingZxid: false
+            keepingFormerAs: kind.map { .init($0, Zxid(zxid)) }, in: files, isNotingZxid: false
         ) { () throws(StorageError) in
             try CrashTests.snapshot(Zxid(zxid), disk)
             return DataFile(.snapshot, Zxid(zxid), in: disk.directories.snapshots)
@@ -128,15 +128,43 @@ struct FormerHistoryTests {
     }
 
     @Test(arguments: [FormerHistory.Kind.cut, .diverged, .differing, .replaced])
-    func `only a cut is purged, after three later snapshots`(kind: FormerHistory.Kind) throws {
-        try replace(by: 20, as: kind)
-        for zxid in [21, 22, 23] as [Int64] {
-            _ = try Purge.run(disk.directories, keeping: 3, in: files)
-            #expect(try histories.count == 1)
-            try disk.writeSnapshot(Zxid(zxid))
-        }
+    func `only the newest cuts stay, and a purge removes no folder`(kind: FormerHistory.Kind) throws
+    {
+        for zxid in 20...24 as ClosedRange<Int64> { try replace(by: zxid, as: kind) }
+        for zxid in 25...28 as ClosedRange<Int64> { try disk.writeSnapshot(Zxid(zxid)) }
         _ = try Purge.run(disk.directories, keeping: 3, in: files)
-        #expect(try histories.isEmpty == (kind == .cut))
+        #expect(try histories.map(\.label.zxid) == zxids(kind == .cut ? 22...24 : 20...24))
+    }
+
+    @Test func `a new cut stays although its zxid is the lowest`() throws {
+        for zxid in [20, 21, 22, 3] as [Int64] { try replace(by: zxid, as: .cut) }
+        #expect(try histories.map(\.label.zxid.rawValue) == [3, 21, 22])
+    }
+
+    @Test func `a history that the leader has needs no copy`() throws {
+        _ = try disk.directories.truncateHistory(to: Zxid(10), keepsFormer: false, in: files)
+        try replace(by: 20, as: nil)
+        #expect(try histories.isEmpty && disk.recover().1.lastZxid == Zxid(20))
+    }
+
+    @Test(arguments: 0..<70)
+    func `a history is rejected as long as it can be a mixture`(point: Int) throws {
+        files.fail(after: point, with: .crash)
+        _ = try? replace(by: 7, as: .diverged)
+        files.crash(seed: UInt64(point))
+        let hasBoth =
+            try files.exists("/data/version-2/snapshot.7") && files.exists("/log/version-2/log.5")
+        let rejection = try RejectionFile(beside: disk.directories.snapshots, in: files).read()
+        #expect(!hasBoth || rejection == .init(.diverged, Zxid(7)))
+    }
+
+    @Test func `marks with a wrong byte are not used`() throws {
+        let file = EpochMarksFile(disk.directories, in: files)
+        let content = EpochMarksFile.Content(snapshot: Zxid(6), marks: [1, 2, 3])
+        try file.write(content)
+        #expect(try file.read() == content)
+        files.damage(file.path, at: 9)
+        #expect(try file.read() == nil)
     }
 
     @Test(arguments: [FormerHistory.Kind.cut, .diverged])

@@ -21,7 +21,11 @@ package struct DataLossText: Equatable {
         let source = disks.sources[report.source].name
         // If nothing is missing, later transactions were never acknowledged.
         let later = report.isComplete ? LaterWrites() : disks.writes(after: report.last)
-        text = DataLossText.text(report, source, later)
+        let rejected = disks.remains.indices.filter { disks.remains[$0].isRejected }.map {
+            "\nThe data of \(disks.sources[$0].name) has differed from that of the other servers, so "
+                + ($0 == report.source ? "check the tree afterwards." : "it is not used.")
+        }
+        text = DataLossText.text(report, source, later) + rejected.joined()
         fields = DataLossText.fields(report, source, later)
     }
 

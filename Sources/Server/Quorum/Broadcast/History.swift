@@ -30,6 +30,8 @@ struct History {
     private(set) var tail = ProposalQueue()
     /// The last zxid up to which the log is durable.
     private(set) var durable: Zxid
+    /// The marks of all epochs, up to `lastLogged`.
+    private(set) var marks: EpochMarks
     /// The last changes of epoch that this process has logged: the zxids before and after each.
     private var epochChanges: [(before: Zxid, after: Zxid)] = []
     /// See `QuorumHistory.restoredClock`.
@@ -61,6 +63,7 @@ struct History {
         if committed.isEpochStart { self.committed = .zero }
         self.aheadThrough = history.aheadThrough
         self.durable = history.lastLogged
+        self.marks = history.marks ?? EpochMarks(unknownThrough: history.lastLogged)
         self.restoredClock = history.restoredClock
         self.loadedEpoch = max(history.lastLogged.epoch, .zero)
         self.countMax = countMax
@@ -106,16 +109,6 @@ struct History {
     /// Returns the last zxid before `zxid`, if a later leader has given `zxid` up; else nil.
     func lastKept(before zxid: Zxid) -> Zxid? {
         epochChanges.last { $0.before < zxid && zxid < $0.after && !zxid.isEpochStart }?.before
-    }
-
-    /// Returns the last zxid before `zxid`, if this history certainly passes that transaction over.
-    func lastShared(with zxid: Zxid) -> Zxid? {
-        if let kept = lastKept(before: zxid) { return kept }
-        let index = recent.index(atOrAfter: zxid)
-        guard !zxid.isEpochStart, index < recent.count, recent[index].zxid != zxid,
-            let before = index > 0 ? recent[index - 1].zxid : recentBase, before < zxid
-        else { return nil }
-        return before
     }
 
     /// Returns whether `zxid` may follow `previous`: as the next of its epoch, or the first of a
@@ -196,6 +189,7 @@ struct History {
         if proposal.zxid.counter == 1 {
             epochChanges = epochChanges.suffix(7) + [(lastLogged, proposal.zxid)]
         }
+        marks.append(proposal.zxid, bytes: proposal.bytes)
         tail.append(proposal)
     }
 
@@ -206,6 +200,7 @@ struct History {
         }
         tail = ProposalQueue((0..<tail.count).map { tail[$0] }.filter { $0.zxid <= zxid })
         epochChanges.removeAll { $0.after > zxid }
+        marks = marks.prefix(through: zxid)
         durable = lastLogged
         committed = min(committed, zxid)
         return true
@@ -230,7 +225,10 @@ struct History {
     }
 
     /// Replaces the whole history by a snapshot at `zxid`.
-    mutating func replace(at zxid: Zxid) {
+    ///
+    /// `marks`: those of a history that has this snapshot; nil if they are unknown.
+    mutating func replace(at zxid: Zxid, marks: EpochMarks?) {
+        self.marks = marks?.prefix(through: zxid) ?? EpochMarks(unknownThrough: zxid)
         recent.removeAll()
         recentBase = zxid
         epochChanges = []

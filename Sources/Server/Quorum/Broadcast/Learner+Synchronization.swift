@@ -17,10 +17,6 @@ extension Learner {
             end(.violation(.noSnapshot))
             return
         }
-        if context.health.hasWrongTree, packet.kind != .snapshot {
-            wholeDatabaseWanted = epoch
-            return redial(&context)
-        }
         guard compareHistories(before: packet, epoch, &context) else { return }
         switch packet.kind {
         case .diff:
@@ -107,7 +103,7 @@ extension Learner {
             endAndRest(.violation(.emptySnapshot), &context)
             return
         }
-        context.history.replace(at: zxid)
+        context.history.replace(at: zxid, marks: histories?.leader.marks)
         lastHeard = context.now
         phase = .synchronizing(epoch)
         process(&context)
@@ -274,7 +270,9 @@ extension Learner {
         while let proposal = pending.popCommitted() { rest.append(proposal) }
         guard let last = rest.last else { return }
         context.effects.add(.extendSnapshot(rest))
-        context.history.replace(at: last.zxid)
+        var marks = context.history.marks
+        for proposal in rest { marks.append(proposal.zxid, bytes: proposal.bytes) }
+        context.history.replace(at: last.zxid, marks: marks)
     }
 
     /// Moves the committed part of `pending` to the history, and to the log if there is one.

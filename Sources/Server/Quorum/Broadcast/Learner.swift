@@ -45,8 +45,8 @@ struct Learner {
     /// The epoch whose leader is asked for its whole database, because this server cannot cut its
     /// log where the leader wants.
     var wholeDatabaseWanted: Epoch?
-    /// What this server had before the leader's first order, until NEWLEADER.
-    var ownHistory: OwnHistory?
+    /// The two histories at the leader's first order, until NEWLEADER.
+    var histories: HistoryComparison?
     /// Received proposals that were not appended yet.
     var pending = PendingHistory()
     /// What the leader has told about its ensemble.

@@ -65,25 +65,31 @@ extension LearnerMaster {
             beginDifference(through: zxid, at: index, &context)
         case .truncate(let zxid):
             note("Sending TRUNC to \(zxid)", index, &context)
-            context.effects.send(link, .truncate, zxid)
+            sendOrder(.truncate, zxid, at: index, &context)
         case .snapshot, .readLog:
             let zxid = context.history.delivered
             note("Sending snapshot at \(zxid)", index, &context)
             snapshotReceivers.remove(learners[index].server)
             learners[index].getsSnapshot = true
-            let mark = SnapshotMark(for: learners[index].lastLogged, context)
-            context.effects.send(link, QuorumPacket(.snapshot, zxid: zxid, data: mark?.data))
+            sendOrder(.snapshot, zxid, at: index, &context)
             context.effects.add(.sendSnapshot(link, zxid: zxid))
         }
     }
 
     /// Tells a learner that transactions follow, and where it must cut its log first.
     func beginDifference(through zxid: Zxid, at index: Int, _ context: inout PeerContext) {
-        let link = learners[index].link
-        guard let kept = learners[index].truncation else {
-            return context.effects.send(link, .diff, zxid)
-        }
-        context.effects.send(link, .truncate, kept)
+        let kept = learners[index].truncation
+        sendOrder(kept == nil ? .diff : .truncate, kept ?? zxid, at: index, &context)
+    }
+
+    /// Sends DIFF, TRUNC or SNAP, with what the learner needs to compare the histories.
+    private func sendOrder(
+        _ kind: QuorumPacket.Kind, _ zxid: Zxid, at index: Int, _ context: inout PeerContext
+    ) {
+        let learner = learners[index]
+        // Apache ZooKeeper does not read the data, and its `jute.maxbuffer` may be too small for it.
+        let data = learner.readsSecureClients ? OrderData(for: learner.lastLogged, context) : nil
+        context.effects.send(learner.link, QuorumPacket(kind, zxid: zxid, data: data?.bytes))
     }
 
     /// Handles another slice of a snapshot: the learner cannot answer before the last one.

@@ -73,10 +73,9 @@ extension QuorumPeer {
         }
     }
 
-    /// Sends a digest to one server, or else to all voters; only while all of them are Aviary.
+    /// Sends a digest to one server, or else to all voters; Apache ZooKeeper logs and skips it.
     package mutating func send(_ report: DigestReport, to server: ServerID? = nil) {
-        guard leader?.signs.haveBegun ?? (learner?.watch != nil), !context.isBackup(settings.myID)
-        else { return }
+        guard !context.isBackup(settings.myID) else { return }
         guard let server else { return tellVoters(.digest(report)) }
         mesh.send(frame: VoterMessage.digest(report).frame, to: server, &context)
     }
@@ -86,9 +85,10 @@ extension QuorumPeer {
 
     /// Leaves the present role.
     ///
-    /// This server serves again after a leader has sent it a snapshot.
-    package mutating func giveUpTree(now: Int64) {
+    /// This server serves again after a leader has sent it a snapshot, for which it asks after `pause`.
+    package mutating func giveUpTree(pause: Int64, now: Int64) {
         context.now = now
+        context.dialsFrom = max(context.dialsFrom, now + pause)
         context.health.hasWrongTree = true
         leader?.end(.wrongTree)
         learner?.end(.wrongTree)

@@ -112,7 +112,7 @@ package enum EndReason: Equatable, Sendable {
         case .leaderAddressChanged: "the leader has another address under the new configuration"
         case .roleChanged: "this server has another role under the new configuration"
         case .databaseReplaced: "the database was replaced"
-        case .wrongTree: "the tree of this server differs from the majority's"
+        case .wrongTree: "the tree of this server differs from that of the others"
         case .leaderDoesNotHear: "the leader does not hear this server"
         case .diskSlow: "the disk of this server is slow"
         case .diskHangs: "the disk of this server hangs"

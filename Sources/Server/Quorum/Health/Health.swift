@@ -13,7 +13,7 @@ struct Health {
     private(set) var incident: (text: String, time: Int64)?
     /// Whether the leader has found that the links of this server are slow.
     var hasSlowLinks = false
-    /// Whether a majority has another tree.
+    /// Whether the others have another tree or another history.
     ///
     /// This server then neither leads nor serves.
     var hasWrongTree = false
@@ -144,7 +144,8 @@ extension QuorumPeer {
     /// Returns why this server serves no clients.
     package func obstacle(now: Int64) -> String {
         if context.health.hasWrongTree {
-            return "its tree differs from the majority's, and it waits for a copy"
+            return "its data differs from that of the others, so it cannot lead, and waits for a "
+                + "leader's copy. Start the other servers. If they are lost, use 'aviary recover'"
         }
         if activity == .flushing { return "it waits for its disk to finish a sync" }
         if leader != nil { return "it was elected, and waits for a majority at its quorum port" }

@@ -1,5 +1,6 @@
 import AviaryJute
 package import AviaryRecords
+import Quorum
 import Storage
 import Tree
 
@@ -102,7 +103,7 @@ extension Replica {
             return false
         }
         abandonSnapshot()
-        disk.beginSnapshot(answer.zxid, answer.slices)
+        disk.beginSnapshot(answer.zxid, answer.slices, marks: peer?.marks.bytes)
         disk.finishSnapshot(answer.trailer)
         database.saved(answer.zxid, now)
         return true

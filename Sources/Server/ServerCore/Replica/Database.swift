@@ -25,8 +25,13 @@ final class Database {
     private(set) var aheadThrough = Zxid.zero
     /// The digest of the tree at every 128th zxid, newest last, for comparison between servers.
     private(set) var digests = Deque<DigestLogEntry>()
+    /// The same after each of the last transactions.
+    private(set) var recentDigests = Deque<DigestLogEntry>()
     /// The newest snapshot on disk, and its time in seconds since 1970.
     private(set) var newestSnapshot: (zxid: Zxid, seconds: Int64)?
+
+    /// The marks of the history when the disk was last read; nil if it was incomplete.
+    private(set) var recoveredMarks: EpochMarks?
 
     /// The leader's snapshot while it arrives.
     private var arriving: ArrivingSnapshot?
@@ -44,9 +49,12 @@ final class Database {
         from disk: any ReplicaDisk
     ) throws(StorageError) -> (report: RecoveryReport, sessions: Sessions) {
         arriving = nil
+        recentDigests.removeAll()
         var loader = DatabaseLoader(tree, hasDigests: hasDigests)
         loader.reset()
+        loader.storedMarks = try disk.storedMarks()
         let report = try disk.recover(into: &loader)
+        recoveredMarks = loader.marks
         aheadThrough = loader.aheadThrough
         // If the disk had no snapshot, the recovery has written one of the empty database.
         let newest = report.snapshotZxid ?? .zero
@@ -61,6 +69,7 @@ final class Database {
         tree.finishLoading()
         aheadThrough = .zero
         newestSnapshot = nil
+        recoveredMarks = nil
         digests.removeAll()
     }
 
@@ -81,6 +90,7 @@ final class Database {
     ) -> (sessions: Sessions, isComplete: Bool, problem: SnapshotError?) {
         var whole = arriving.take() ?? ArrivingSnapshot(tree)
         whole.feed(stream)
+        (digests, recentDigests) = ([], [])
         // A leader that runs Apache ZooKeeper keeps changing its tree while it sends the snapshot.
         aheadThrough = .endless
         if !Mutant.snapshotZxidForgotten.isOn { tree.lastProcessed = zxid }
@@ -129,8 +139,12 @@ final class Database {
     /// Applies a committed transaction.
     func apply(_ transaction: Transaction, gatheringEvents: Bool = true) -> Applied {
         let applied = tree.apply(transaction, gatheringEvents: gatheringEvents)
-        if hasDigests, transaction.header.zxid.rawValue % DigestLogEntry.interval == 0 {
-            digests.append(DigestLogEntry(zxid: transaction.header.zxid, digest: tree.digest))
+        guard hasDigests else { return applied }
+        let entry = DigestLogEntry(zxid: transaction.header.zxid, digest: tree.digest)
+        if recentDigests.count == DigestLogEntry.interval { recentDigests.removeFirst() }
+        recentDigests.append(entry)
+        if entry.zxid.rawValue % DigestLogEntry.interval == 0 {
+            digests.append(entry)
             if digests.count > DigestLogEntry.countMax { digests.removeFirst() }
         }
         return applied

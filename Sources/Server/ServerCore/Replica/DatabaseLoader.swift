@@ -1,5 +1,6 @@
 import AviaryJute
 package import AviaryRecords
+import Quorum
 package import Storage
 package import Tree
 
@@ -12,6 +13,13 @@ package struct DatabaseLoader {
     /// A snapshot that is written while the tree changes contains some of the transactions after
     /// its beginning.
     private(set) var aheadThrough = Zxid.zero
+
+    /// The file with the marks of the epochs before the snapshot.
+    var storedMarks: EpochMarksFile.Content?
+    /// The marks of all that was loaded from the disk.
+    private(set) var marks = EpochMarks(unknownThrough: .zero)
+    /// The log gives no marks up to this zxid, because a standalone server may have written it.
+    private var unmarkedThrough = Zxid.zero
 
     private let hasDigests: Bool
 
@@ -64,6 +72,7 @@ extension DatabaseLoader: RecoverySink {
         tree.reset()
         sessionTimeouts = [:]
         aheadThrough = .zero
+        (marks, unmarkedThrough) = (EpochMarks(unknownThrough: .zero), .zero)
     }
 
     /// Completes the snapshot.
@@ -74,6 +83,9 @@ extension DatabaseLoader: RecoverySink {
         tree.finishLoading()
         tree.lastProcessed = zxid
         aheadThrough = max(trailer.digest?.zxid ?? .zero, trailer.lastZxid ?? .zero)
+        let stored = storedMarks.flatMap { $0.snapshot >= zxid ? EpochMarks(bytes: $0.marks) : nil }
+        marks = stored?.prefix(through: zxid) ?? EpochMarks(unknownThrough: zxid)
+        unmarkedThrough = stored?.unknownThrough ?? .zero
     }
 
     /// Returns the body of a snapshot of an empty database.
@@ -82,6 +94,11 @@ extension DatabaseLoader: RecoverySink {
     /// Applies a transaction of the log.
     package mutating func replay(_ transaction: Transaction, entry: LogEntry) {
         _ = tree.apply(transaction, gatheringEvents: false)
+        if entry.zxid > unmarkedThrough {
+            marks.append(entry.zxid, bytes: entry.bytes)
+        } else {
+            marks = EpochMarks(unknownThrough: entry.zxid)
+        }
         switch transaction.body {
         case .createSession(let timeout): sessionTimeouts[transaction.header.session] = timeout
         case .closeSession: sessionTimeouts[transaction.header.session] = nil

@@ -14,6 +14,7 @@ extension Replica {
         self.now = now
         do throws(StorageError) {
             let report = try recoverDatabase()
+            former.label = try disk.rejection()
             if settings.quorum == nil {
                 try startAlone(report)
             } else {
@@ -66,6 +67,7 @@ extension Replica {
     /// Ephemerals of sessions that no longer exist are deleted: the transaction that closed such a
     /// session was lost with an old log.
     private func startAlone(_ report: RecoveryReport) throws(StorageError) {
+        try prepareHistoryForRunningAlone()
         // After a restore, the server takes its epoch from the clock, as the first leader does. It does
         // not write the epoch files, so it cannot bring this epoch into an ensemble with the same data.
         let clock = report.needsEpochOfClock ? Epoch(ofClock: now.wallMilliseconds) : .zero
@@ -143,7 +145,8 @@ extension Replica {
             committedLog: report.recent.map { Proposal(zxid: $0.zxid, bytes: $0.bytes) },
             aheadThrough: database.aheadThrough,
             acceptedEpoch: epochs.accepted, currentEpoch: epochs.current)
-        history.committed = report.committed
+        (history.committed, history.marks) = (report.committed, database.recoveredMarks)
+        history.isRejected = former.label != nil && history.lastLogged != .none
         let origin = try disk.origin()
         (history.firstEpoch, history.lowestNextEpoch) = (origin.first, origin.next)
         if report.needsEpochOfClock {
@@ -166,7 +169,9 @@ extension Replica {
         let time = now.monotonicMilliseconds
         try disk.flush()
         let outcome: TruncationOutcome
-        do throws(StorageError) { outcome = try disk.truncate(to: zxid) } catch {
+        do throws(StorageError) {
+            outcome = try disk.truncate(to: zxid, keepsFormer: needsCopy)
+        } catch {
             throw explained(error)
         }
         switch outcome {
@@ -205,6 +210,7 @@ extension Replica {
         treeWillBeReplaced()
         abandonSnapshot()
         let loaded = database.load(stream, through: zxid)
+        treePoll.replacedTree()
         if let problem = loaded.problem {
             log(.error, "The leader's snapshot cannot be read: \(problem)")
         }

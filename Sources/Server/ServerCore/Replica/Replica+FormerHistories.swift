@@ -1,3 +1,4 @@
+import AviaryMutants
 import AviaryRecords
 import Configuration
 import Formats
@@ -5,8 +6,8 @@ import Quorum
 package import Storage
 import Tree
 
-// A server deletes no history when it follows a leader. It sets the files aside, and tells the operator
-// if it knows that they have acknowledged writes which the leader lacks.
+// A server deletes a history only if its leader has proved that it has all of it. Otherwise it sets the files
+// aside, and tells the operator if it knows that they have acknowledged writes which the leader lacks.
 
 /// What a server knows about the histories that it leaves.
 struct FormerHistories {
@@ -15,7 +16,7 @@ struct FormerHistories {
 
     /// The histories on the disk that an operator must look at.
     var alarming: [FormerHistory] = []
-    /// The label for the present files, if the next snapshot of a leader must not replace them silently.
+    /// The label for the present files, if this server has rejected them and needs a leader's snapshot.
     var label: FormerHistory.Label?
     /// The top and the end of the tree that a leader's snapshot has replaced in memory.
     var replaced: (top: TreeTop, last: Zxid)?
@@ -35,6 +36,12 @@ extension Replica {
         disk.mark(committed: zxid)
     }
 
+    /// Notes the last commit at once, because the server stops.
+    package func markLastCommit() {
+        former.nextMark = .min
+        markCommits()
+    }
+
     /// Remembers the top of the tree, before the first part of a leader's snapshot replaces it.
     func rememberTreeTop() {
         guard !database.isPartial, let peer else { return }
@@ -43,9 +50,38 @@ extension Replica {
         former.replaced = top.map { ($0, peer.lastLogged) }
     }
 
-    func keepDivergedHistory(last: Zxid) {
-        former.label = former.label ?? FormerHistory.Label(.diverged, last)
+    /// Notes on the disk that the files must not be served, and must stay after a leader has sent its snapshot.
+    func rejectHistory(as label: FormerHistory.Label) throws(StorageError) {
+        guard former.label == nil else { return }
+        former.label = label
+        do throws(StorageError) { try disk.persist(rejection: label) } catch {
+            throw explained(error, isOnlyCopy: true)
+        }
+        // Reads must not go on while the copy is on its way.
+        if isReadOnly { closeAllSessions() }
+        leaveReadOnlyMode()
     }
+
+    /// Refuses a rejected history, and forgets the marks of any other one.
+    ///
+    /// A standalone server continues the last epoch, but not with the transactions of that epoch's leader.
+    func prepareHistoryForRunningAlone() throws(StorageError) {
+        guard former.label == nil else {
+            throw StorageError(
+                .refused, "has data that differs from that of the other servers of its ensemble",
+                path: settings.description.dataDirectory,
+                advice: "start this server as a member, and it copies the leader's data. If the "
+                    + "others are lost, use 'aviary recover'")
+        }
+        guard let marks = database.recoveredMarks, marks.last > marks.unknownThrough,
+            !Mutant.standaloneKeepsMarks.isOn
+        else { return }
+        let end = Zxid(epoch: lastZxid.epoch, counter: .max)
+        try disk.persist(.init(snapshot: end, marks: EpochMarks(unknownThrough: end).bytes))
+    }
+
+    /// Whether the history that a leader cuts or replaces now may have something that the leader lacks.
+    var needsCopy: Bool { peer?.historyProof != .contained || Mutant.containedHistoryCopied.isOn }
 
     /// Writes the database to a snapshot, which replaces the history on disk; durable on return.
     func saveSnapshot(_ zxid: Zxid, keepingFormerAs chosen: FormerHistory.Label? = nil)
@@ -59,8 +95,8 @@ extension Replica {
         do throws(StorageError) {
             history = try disk.saveSnapshot(
                 zxid, body: SnapshotBody(tree, sessions: sessions.sorted),
-                trailer: database.snapshotTrailer,
-                keepingFormerAs: label ?? FormerHistory.Label(.cut, zxid))
+                trailer: database.snapshotTrailer, marks: chosen == nil ? peer?.marks.bytes : nil,
+                keepingFormerAs: label ?? (needsCopy ? FormerHistory.Label(.cut, zxid) : nil))
         } catch {
             throw chosen == nil ? explained(error, isOnlyCopy: label != nil) : error
         }
@@ -89,7 +125,12 @@ extension Replica {
         let command =
             "aviary restore \(ShellWord.quoted(history.snapshots)) --path / \(optionsOfClients)"
         switch history.label.kind {
-        case .cut: log(.info, "The former files stay in \(place) until old logs are purged")
+        case .cut:
+            log(
+                .info,
+                "The former files stay in \(place), because nothing proves that the leader has all "
+                    + "their transactions. The server keeps the newest \(FormerHistory.cutCountMax) "
+                    + "such folders")
         case .replaced:
             log(
                 .warning,
@@ -136,7 +177,7 @@ extension Replica {
 extension FormerHistory {
     fileprivate var sentence: String {
         (label.kind == .differing
-            ? "its tree differed from the majority's, and was replaced"
+            ? "its tree differed from that of the others, and was replaced"
             : "its history, up to \(label.zxid), had committed transactions that the leader lacks, "
                 + "and was replaced")
             + ". The former files may be the only copy of acknowledged writes. They are in "

@@ -80,6 +80,7 @@ extension Replica {
     /// is needed.
     package var nextDeadline: Int64? {
         var earliest = min(peer?.nextDeadline ?? .max, leases.nextDeadline, hold.nextCheck)
+        if treePoll.isInDoubt, role != .looking { earliest = min(earliest, treePoll.nextQuestion) }
         if isPrimary {
             earliest = min(
                 earliest, sessions.tracker.nextDeadline ?? .max, reaper.nextDeadline ?? .max)
@@ -164,7 +165,7 @@ extension Replica {
         case .loadSnapshotPart(let part): loadSnapshot(part: part)
         case .extendSnapshot(let proposals): extendSnapshot(proposals)
         case .saveSnapshot(let zxid): try saveSnapshot(zxid)
-        case .keepDivergedHistory(let last): keepDivergedHistory(last: last)
+        case .keepDivergedHistory(let last): try rejectHistory(as: .init(.diverged, last))
         case .sendSnapshot(let link, _): beginTransfer(on: link)
         case .readLog(let link, let start, let end):
             emit(.readLog(link, after: start, through: end, bytesMax: logReadSizeMax(for: link)))
@@ -276,6 +277,7 @@ extension Replica {
             sessions.trackAll(now: now.monotonicMilliseconds)
             reaper.start(now: now.monotonicMilliseconds)
         }
+        treePoll.changedRole(isLearner: role != .looking && !isPrimary)
         // The history taken over may end with an older configuration.
         installConfiguration(membership)
         preparation.room = TreeRoom()

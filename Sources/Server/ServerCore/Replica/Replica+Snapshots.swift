@@ -73,7 +73,7 @@ extension Replica {
         cursor.writeACLTable(to: &header)
         log(.info, "Snapshotting: \(cursor.start)")
         let name = Mutant.snapshotNamedAhead.isOn ? peer?.lastLogged : cursor.start
-        disk.beginSnapshot(name ?? cursor.start, [header.copyBytes()])
+        disk.beginSnapshot(name ?? cursor.start, [header.copyBytes()], marks: peer?.marks.bytes)
         snapshots.cursor = cursor
         snapshots.restartRecords.beganSnapshot(of: tree)
         snapshots.isReady = true

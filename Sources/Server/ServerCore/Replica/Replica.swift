@@ -245,7 +245,7 @@ package final class Replica {
         switch role {
         case .standalone: true
         case .leading: settings.keys.leaderServes
-        case .following, .observing: true
+        case .following, .observing: !treePoll.isInDoubt
         case .looking: isReadOnly
         case .failed: false
         }

@@ -30,23 +30,32 @@ package protocol ReplicaDisk: AnyObject {
     /// Reads the epochs that a restore or a recovery has noted.
     func origin() throws(StorageError) -> EpochFiles.Origin
 
-    /// Truncates the log after `zxid` and removes later snapshots, after it has set the history aside.
+    /// Reads the `EpochMarksFile`.
+    func storedMarks() throws(StorageError) -> EpochMarksFile.Content?
+
+    /// Reads the `RejectionFile`.
+    func rejection() throws(StorageError) -> FormerHistory.Label?
+
+    /// Truncates the log after `zxid` and removes later snapshots; `keepsFormer` sets the history aside first.
     ///
     /// Changes nothing if the remaining data could not be read back.
-    func truncate(to zxid: Zxid) throws(StorageError) -> TruncationOutcome
+    func truncate(to zxid: Zxid, keepsFormer: Bool) throws(StorageError) -> TruncationOutcome
 
     func persist(acceptedEpoch: Epoch) throws(StorageError)
     func persist(currentEpoch: Epoch) throws(StorageError)
     func persist(firstEpoch: Epoch) throws(StorageError)
     func persist(_ founding: Founding) throws(StorageError)
+    func persist(_ marks: EpochMarksFile.Content) throws(StorageError)
+    func persist(rejection: FormerHistory.Label) throws(StorageError)
 
     /// Starts a new log file with the next entry, after everything queued.
     func rollLog()
 
     /// Begins a snapshot named after `zxid`, which is written in the background.
     ///
-    /// `parts`: the first parts of its body, at least the sessions and the ACL table.
-    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]])
+    /// `parts`: the first parts of its body, at least the sessions and the ACL table. `marks`: for the
+    /// `EpochMarksFile`; nil leaves that file as it is.
+    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]], marks: [UInt8]?)
     /// Queues more of the snapshot's body.
     ///
     /// `Replica.snapshotChunkWritten` asks for the next part.
@@ -58,10 +67,11 @@ package protocol ReplicaDisk: AnyObject {
 
     /// Writes a whole snapshot and waits until it is durable.
     ///
-    /// The snapshot replaces the history. Returns where the former one is; nil if there was none.
+    /// The snapshot replaces the history. Returns where the former one is; nil if there was none, or
+    /// if there is no `label`.
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer,
-        keepingFormerAs label: FormerHistory.Label
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, marks: [UInt8]?,
+        keepingFormerAs label: FormerHistory.Label?
     ) throws(StorageError) -> FormerHistory?
 
     /// Writes the `CommitMark` in the background.

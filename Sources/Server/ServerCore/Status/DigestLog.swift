@@ -4,7 +4,7 @@ import Formats
 // The digest of the tree at every 128th zxid. Servers with the same digest have the same tree.
 
 /// The digest after one transaction.
-struct DigestLogEntry {
+struct DigestLogEntry: Equatable {
     /// The zxids between two entries.
     static let interval: Int64 = 128
     static let countMax = 1024

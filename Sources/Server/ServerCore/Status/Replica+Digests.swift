@@ -16,8 +16,7 @@ struct DigestComparison {
 extension Replica {
     /// Compares the tree with the leader's after a transaction.
     ///
-    /// The server goes on serving if they differ, because the leader may be the one that is wrong.
-    /// `TreePoll` finds that out.
+    /// If they differ, the leader may be the one that is wrong. `TreePoll` finds that out.
     func compareDigest(_ transaction: Transaction) {
         guard let digest = transaction.digest, digest.version == TransactionDigest.version else {
             return
@@ -30,12 +29,13 @@ extension Replica {
                 log(
                     .error,
                     "The tree differs from the leader's after \(zxid): digest \(tree.digest), not "
-                        + "\(digest.treeDigest). Clients get different answers from the two. "
-                        + "Either can be wrong: 'aviary doctor' compares all servers")
+                        + "\(digest.treeDigest). Either can be wrong: 'aviary doctor' compares "
+                        + "all servers")
             }
         }
         warnings.comparison = DigestComparison(
             zxid: zxid, leaderDigest: digest.treeDigest, isDifferent: isDifferent)
+        if isDifferent { doubtTree() } else if zxid >= database.aheadThrough { treePoll.agreed() }
     }
 
     /// Whether the tree differed at the last comparison, and no snapshot has replaced it since.

@@ -1,89 +1,107 @@
-import AviaryMutants
 import AviaryRecords
-import Configuration
-import Quorum
-import Storage
-import Tree
 
-// If two trees differ, either can be wrong. So each of the two servers asks the voters for their digests.
-// If a majority agrees on another one, the server stops serving, keeps its files aside, and fetches the tree.
-
-/// The questions of a server about its tree, and their answers.
+/// The questions of a server about its tree, and their answers; times are monotonic milliseconds.
 struct TreePoll {
-    /// The time between two questions, in milliseconds.
-    static let interval: Int64 = 500
+    /// How a learner judges its tree.
+    private enum Standing: Equatable {
+        /// It had the leader's digest at the last comparison.
+        case agreed
+        /// It differs from the leader's. The deadline is set with the first question.
+        case doubted(until: Int64?)
+        /// It differs from the leader's, but a copy would not help.
+        case kept
+        /// It is a copy for which this server has given up its own, and has not had the leader's digest yet.
+        case copied
+    }
+
+    /// The time between two questions.
+    static let interval: Int64 = 100
+    /// The same after a majority has confirmed the tree, while the leader still has another one.
+    static let longInterval: Int64 = 5000
+    /// The time after which a learner without a majority takes the leader's tree.
+    static let timeout: Int64 = 1000
 
     /// Whether another server has asked with a different digest since the last question.
     var isChallenged = false
-    var nextQuestion = Int64.min
-    /// Whether the tree was given up before.
-    ///
-    /// A fault that returns would fill the disk with such folders.
-    var hasGivenUp = false
+    private(set) var nextQuestion = Int64.min
+    private var nextReminder = Int64.min
+    private var standing = Standing.agreed
+    /// The first transaction after which the tree has differed.
+    private var firstDifference = Zxid.zero
+    private var isCopyWanted = false
+    /// The time to wait before the next copy; a fault that returns must not fill the disk with folders.
+    private var pause: Int64 = 0
     private var questions: [(own: DigestLogEntry, answers: [ServerID: UInt64])] = []
 
+    /// Whether the server must serve no client until the poll has a result.
+    var isInDoubt: Bool { if case .doubted = standing { true } else { false } }
+
+    /// Returns whether it is time for the next question.
+    func isDue(differsFromLeader: Bool, now: Int64) -> Bool {
+        isInDoubt || isChallenged ? now >= nextQuestion : differsFromLeader && now >= nextReminder
+    }
+
+    func isOverdue(now: Int64) -> Bool {
+        if case .doubted(let end?) = standing { now >= end } else { false }
+    }
+
+    // MARK: Events
+
+    /// Handles a digest of the leader that the tree has, too.
+    mutating func agreed() { standing = .agreed }
+
+    /// Handles a digest of the leader that the tree does not have; returns whether a doubt begins.
+    mutating func differed(at zxid: Zxid, now: Int64) -> Bool {
+        // The leader's digests do not even fit its own tree.
+        if standing == .copied { standing = .kept }
+        guard standing == .agreed else { return false }
+        (standing, firstDifference, nextQuestion) = (.doubted(until: nil), zxid, now)
+        return true
+    }
+
+    /// Handles a majority that has had this tree after a transaction.
+    mutating func confirmed(at zxid: Zxid) {
+        if isInDoubt, zxid >= firstDifference { standing = .kept }
+    }
+
+    /// Handles the decision for a copy; returns how long to wait before asking for it.
+    mutating func gaveUp() -> Int64 {
+        defer { pause = min(max(2 * pause, 10_000), 3_600_000) }
+        (isCopyWanted, questions) = (true, [])
+        return pause
+    }
+
+    /// Handles a leader's snapshot.
+    mutating func replacedTree() {
+        (standing, questions) = (exchange(&isCopyWanted, with: false) ? .copied : .agreed, [])
+    }
+
+    /// Handles a new role; what a learner has found while it synchronized still holds.
+    mutating func changedRole(isLearner: Bool) {
+        if !isLearner { (standing, questions) = (.agreed, []) }
+    }
+
+    // MARK: Questions
+
     mutating func ask(_ own: [DigestLogEntry], now: Int64) {
-        questions = own.map { ($0, [:]) }
-        (isChallenged, nextQuestion) = (false, now + TreePoll.interval)
-    }
-
-    /// Counts an answer; returns the servers that have given it, if it differs from the own digest.
-    mutating func opponents(after report: DigestReport, of server: ServerID) -> Set<ServerID> {
-        guard let index = questions.firstIndex(where: { $0.own.zxid == report.zxid }),
-            questions[index].own.digest != report.digest
-        else { return [] }
-        questions[index].answers[server] = report.digest
-        return Set(questions[index].answers.filter { $0.value == report.digest }.keys)
-    }
-}
-
-extension Replica {
-    private var hasComparableTree: Bool {
-        settings.keys.digestEnabled && role != .looking && lastZxid >= database.aheadThrough
-    }
-
-    private var presentDigest: DigestLogEntry {
-        DigestLogEntry(zxid: lastZxid, digest: tree.digest)
-    }
-
-    /// Asks the voters if there is a doubt.
-    ///
-    /// With few writes, they are at the same zxid. With many, they soon share an entry of the digest log.
-    func pollDigests() {
-        guard differsFromLeader || treePoll.isChallenged, hasComparableTree,
-            now.monotonicMilliseconds >= treePoll.nextQuestion
-        else { return }
-        let own = [presentDigest] + comparableDigests.suffix(2)
-        treePoll.ask(own, now: now.monotonicMilliseconds)
-        for entry in own { peer?.send(DigestReport(entry.zxid, entry.digest, isQuestion: true)) }
-    }
-
-    func received(_ report: DigestReport, from server: ServerID) {
-        guard hasComparableTree else { return }
-        guard report.isQuestion else { return count(report, of: server) }
-        let known = comparableDigests + [presentDigest]
-        guard let own = known.last(where: { $0.zxid == report.zxid }) else { return }
-        if own.digest != report.digest { treePoll.isChallenged = true }
-        if treePoll.isChallenged, Mutant.minorityTreeBelieved.isOn {
-            peer?.giveUpTree(now: now.monotonicMilliseconds)
+        // An answer can take longer than the interval.
+        for entry in own where !questions.contains(where: { $0.own == entry }) {
+            questions = questions.suffix(31).filter { $0.own.zxid != entry.zxid } + [(entry, [:])]
         }
-        peer?.send(DigestReport(own.zxid, own.digest, isQuestion: false), to: server)
+        (isChallenged, nextQuestion) = (false, now + TreePoll.interval)
+        nextReminder = now + TreePoll.longInterval
+        if standing == .doubted(until: nil) { standing = .doubted(until: now + TreePoll.timeout) }
     }
 
-    private func count(_ report: DigestReport, of server: ServerID) {
-        guard settings.keys.repairsTree, !treePoll.hasGivenUp, membership.isVoter(server),
-            report.zxid >= database.aheadThrough
-        else { return }
-        let opponents = treePoll.opponents(after: report, of: server)
-        guard peer?.isQuorum(opponents) == true, !Mutant.wrongTreeKept.isOn else { return }
-        (former.label, treePoll.hasGivenUp) = (FormerHistory.Label(.differing, lastZxid), true)
-        log(
-            .error,
-            "Servers \(opponents.sorted().map(\.description).joined(separator: ", ")) agree on "
-                + "another tree after \(report.zxid). This server stops serving, and copies the "
-                + "leader's tree. It sets its present files aside")
-        // The clients may have read wrong data, and must read again elsewhere.
-        hold.epoch = nil
-        peer?.giveUpTree(now: now.monotonicMilliseconds)
+    /// Counts an answer; returns all servers that have given it, and whether it is the own digest.
+    mutating func count(_ answer: DigestLogEntry, of server: ServerID)
+        -> (servers: Set<ServerID>, isOwn: Bool)?
+    {
+        guard let index = questions.firstIndex(where: { $0.own.zxid == answer.zxid }) else {
+            return nil
+        }
+        questions[index].answers[server] = answer.digest
+        let same = questions[index].answers.filter { $0.value == answer.digest }
+        return (Set(same.keys), questions[index].own.digest == answer.digest)
     }
 }

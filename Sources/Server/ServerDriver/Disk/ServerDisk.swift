@@ -99,10 +99,27 @@ final class ServerDisk: ReplicaDisk {
     /// If it is set, the server removes nothing.
     var succession: Succession?
 
-    func truncate(to zxid: Zxid) throws(StorageError) -> TruncationOutcome {
+    func storedMarks() throws(StorageError) -> EpochMarksFile.Content? {
+        // A snapshot that begins now writes the file.
+        snapshots.settle()
+        return try EpochMarksFile(directories, in: fileSystem).read()
+    }
+
+    func persist(_ marks: EpochMarksFile.Content) throws(StorageError) {
+        try EpochMarksFile(directories, in: fileSystem).write(marks)
+    }
+
+    func rejection() throws(StorageError) -> FormerHistory.Label? { try epochs.rejection.read() }
+
+    func persist(rejection: FormerHistory.Label) throws(StorageError) {
+        // The former part of a backup stays a source for restores.
+        if succession == nil { try epochs.rejection.write(rejection) }
+    }
+
+    func truncate(to zxid: Zxid, keepsFormer: Bool) throws(StorageError) -> TruncationOutcome {
         if succession != nil { return .needsSnapshot }
         try settle()
-        return try directories.truncateHistory(to: zxid, in: fileSystem)
+        return try directories.truncateHistory(to: zxid, keepsFormer: keepsFormer, in: fileSystem)
     }
 
     func persist(acceptedEpoch: Epoch) throws(StorageError) {
@@ -126,7 +143,10 @@ final class ServerDisk: ReplicaDisk {
         _ = sizes(waits: false)
     }
 
-    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]]) { snapshots.begin(zxid, parts) }
+    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]], marks: [UInt8]?) {
+        snapshots.begin(zxid, parts, marks: marks)
+    }
+
     func writeSnapshot(_ chunk: [UInt8]) { snapshots.append(chunk) }
     func finishSnapshot(_ trailer: SnapshotTrailer) {
         snapshots.finish(trailer, after: log.lastRoll)
@@ -139,8 +159,8 @@ final class ServerDisk: ReplicaDisk {
     }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer,
-        keepingFormerAs label: FormerHistory.Label
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, marks: [UInt8]?,
+        keepingFormerAs label: FormerHistory.Label?
     ) throws(StorageError) -> FormerHistory? {
         // The new tree can be larger than the one for which there is room.
         keeper?.check()
@@ -148,10 +168,14 @@ final class ServerDisk: ReplicaDisk {
         let place = try placeOfNewHistory()
         guard let succession, place != directories else {
             return try directories.replaceHistory(
-                keepingFormerAs: label, in: fileSystem, isNotingZxid: recovery.isNotingZxids
+                keepingFormerAs: label, marks: marks, in: fileSystem,
+                isNotingZxid: recovery.isNotingZxids
             ) { () throws(StorageError) in try snapshots.write(zxid, body, trailer, in: place) }
         }
         _ = try snapshots.write(zxid, body, trailer, in: place)
+        if let marks {
+            try EpochMarksFile(place, in: fileSystem).write(.init(snapshot: zxid, marks: marks))
+        }
         // Nothing is queued, so no thread uses the former directories.
         let promised = try epochs.stored().accepted
         directories = place

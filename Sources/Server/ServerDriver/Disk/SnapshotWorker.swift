@@ -48,10 +48,14 @@ final class SnapshotWorker: @unchecked Sendable {
         pool.submit { [self] _ in directories = place }
     }
 
-    func begin(_ zxid: Zxid, _ parts: [[UInt8]]) {
+    func begin(_ zxid: Zxid, _ parts: [[UInt8]], marks: [UInt8]?) {
         pool.submit { [self] _ in
             discard()
             do throws(StorageError) {
+                if let marks {
+                    try EpochMarksFile(directories, in: fileSystem)
+                        .write(.init(snapshot: zxid, marks: marks))
+                }
                 writer = try SnapshotFileWriter(
                     zxid, in: directories.snapshots, of: fileSystem, compression: compression)
                 for part in parts { try writer?.append(part) }

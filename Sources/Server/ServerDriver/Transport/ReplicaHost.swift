@@ -81,6 +81,7 @@ final class ReplicaHost {
         downloads = []
         disk?.logReader.stopAll()
         clientRecorder?.write()
+        replica.markLastCommit()
         disk?.finishSnapshotWork()
         try disk?.flush()
     }

@@ -38,6 +38,13 @@ package enum AtomicFile {
         }
     }
 
+    /// Removes the file at `path`, if there is one; durable on return.
+    static func remove(_ path: String, in fileSystem: any FileSystem) throws(StorageError) {
+        guard try fileSystem.exists(path) else { return }
+        try fileSystem.remove(path)
+        try fileSystem.syncDirectory(parent(of: path))
+    }
+
     static func parent(of path: String) -> String {
         guard let cut = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }
         return cut == path.utf8.startIndex ? "/" : String(path[..<cut])

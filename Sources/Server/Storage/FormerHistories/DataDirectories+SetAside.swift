@@ -16,18 +16,22 @@ struct LogEnd {
 extension DataDirectories {
     /// Replaces the history by the snapshot that `write` makes; returns where the former one is now.
     ///
-    /// `isNotingZxid`: the zxid of the snapshot is added to the `KnownZxids`.
+    /// `label`: nil if the snapshot continues the history, which then needs no copy. `marks`: those of the
+    /// new history. `isNotingZxid`: the zxid of the snapshot is added to the `KnownZxids`.
     package func replaceHistory(
-        keepingFormerAs label: FormerHistory.Label, in fileSystem: any FileSystem,
-        isNotingZxid: Bool, write: () throws(StorageError) -> DataFile
+        keepingFormerAs label: FormerHistory.Label?, marks: [UInt8]? = nil,
+        in fileSystem: any FileSystem, isNotingZxid: Bool,
+        write: () throws(StorageError) -> DataFile
     ) throws(StorageError) -> FormerHistory? {
-        let files =
-            try DataFile.list(.snapshot, in: snapshots, of: fileSystem)
-            + DataFile.list(.log, in: logs, of: fileSystem)
-        let isKept =
-            !files.allSatisfy { $0.isEmptyDatabase(in: fileSystem) }
-            && !Mutant.replacedHistoryDeleted.isOn
-        let former = isKept ? try setAside(files, as: label, in: fileSystem) : nil
+        let marksFile = EpochMarksFile(self, in: fileSystem)
+        let rejection = RejectionFile(beside: snapshots, in: fileSystem)
+        var former: FormerHistory?
+        if let label {
+            // After a crash, a start could replay the former logs over the new snapshot.
+            if label.isAlarming, try rejection.read() == nil { try rejection.write(label) }
+            former = try setWholeHistoryAside(as: label, in: fileSystem)
+            try marksFile.remove()
+        }
         let snapshot: DataFile
         do throws(StorageError) { snapshot = try write() } catch {
             // The history is still in place, and each new start would add another folder.
@@ -35,7 +39,21 @@ extension DataDirectories {
             throw error
         }
         try keepOnlySnapshot(snapshot, in: fileSystem, isNotingZxid: isNotingZxid)
+        if let marks { try marksFile.write(.init(snapshot: snapshot.zxid, marks: marks)) }
+        try rejection.remove()
         return former
+    }
+
+    private func setWholeHistoryAside(
+        as label: FormerHistory.Label, in fileSystem: any FileSystem
+    ) throws(StorageError) -> FormerHistory? {
+        let files =
+            try DataFile.list(.snapshot, in: snapshots, of: fileSystem)
+            + DataFile.list(.log, in: logs, of: fileSystem)
+        guard !files.allSatisfy({ $0.isEmptyDatabase(in: fileSystem) }),
+            !Mutant.replacedHistoryDeleted.isOn
+        else { return nil }
+        return try setAside(files, as: label, in: fileSystem)
     }
 
     /// Makes a former history of these files, which also stay where they are.
@@ -71,6 +89,7 @@ extension DataDirectories {
             try? history.remove(in: fileSystem)
             throw error
         }
+        try FormerHistory.removeOldCuts(in: self, sparing: history, of: fileSystem)
         return history
     }
 

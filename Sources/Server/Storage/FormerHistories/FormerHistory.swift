@@ -9,11 +9,11 @@ package import AviaryRecords
 package struct FormerHistory: Equatable, Sendable {
     /// Why the server has left the history; the raw value begins the name of the folder.
     package enum Kind: String, Sendable {
-        /// The server knows of no acknowledged write that its leader lacks. A purge removes the folder.
+        /// Nothing proves that the leader has all acknowledged writes, or that it lacks one.
         case cut
         /// The leader lacks transactions that were committed.
         case diverged
-        /// A majority has another tree after the same transactions.
+        /// The other servers have another tree after the same transactions.
         case differing
         /// An administrator has restored a snapshot.
         case replaced
@@ -36,9 +36,14 @@ package struct FormerHistory: Equatable, Sendable {
             self.init(kind, Zxid(number))
         }
 
+        /// Whether the files may be the only copy of acknowledged writes, and the operator must decide.
+        var isAlarming: Bool { kind == .diverged || kind == .differing }
+
         var name: String { "\(kind.rawValue)-\(max(zxid, .zero).hex)" }
     }
 
+    /// The most histories of the kind `cut` that a server keeps.
+    package static let cutCountMax = 3
     /// The file that names the other one of two folders.
     private static let noteName = "otherFolder"
 
@@ -58,7 +63,7 @@ package struct FormerHistory: Equatable, Sendable {
     package var folders: [String] { snapshots == logs ? [snapshots] : [snapshots, logs] }
 
     /// Whether the files may be the only copy of acknowledged writes, and the operator must decide.
-    package var isAlarming: Bool { label.kind == .diverged || label.kind == .differing }
+    package var isAlarming: Bool { label.isAlarming }
 
     /// Returns the former histories in these directories, oldest first.
     package static func list(
@@ -108,16 +113,17 @@ package struct FormerHistory: Equatable, Sendable {
         }
     }
 
-    /// Deletes the histories of the kind `cut` that were left before a zxid; returns their folders.
-    static func purge(
-        _ directories: DataDirectories, before zxid: Zxid, in fileSystem: any FileSystem
-    ) throws(StorageError) -> [String] {
-        var removed: [String] = []
-        for history in try list(directories, in: fileSystem) where history.label.zxid < zxid {
-            guard history.label.kind == .cut || Mutant.divergedHistoryPurged.isOn else { continue }
-            try history.remove(in: fileSystem)
-            removed += history.folders
+    /// Deletes the oldest histories of the kind `cut` beyond `cutCountMax`, but never the `newest` one.
+    static func removeOldCuts(
+        in directories: DataDirectories, sparing newest: FormerHistory,
+        of fileSystem: any FileSystem
+    ) throws(StorageError) {
+        let cuts = try list(directories, in: fileSystem).filter {
+            $0.label.kind == .cut || Mutant.divergedHistoryPurged.isOn
         }
-        return removed
+        let surplus = Mutant.cutsPileUp.isOn ? 0 : max(0, cuts.count - cutCountMax)
+        for history in cuts.filter({ $0 != newest }).prefix(surplus) {
+            try history.remove(in: fileSystem)
+        }
     }
 }

@@ -8,7 +8,7 @@ package import AviaryRecords
 package enum TruncationOutcome: Equatable, Sendable {
     /// The disk holds exactly the history up to that transaction. Read the database again from it.
     ///
-    /// The value is the history from before; nil if it had nothing more.
+    /// The value is the history from before; nil if it needs no copy.
     case truncated(former: FormerHistory?)
     /// No snapshot is old enough, the log does not hold the transaction, or the cut would damage a
     /// former history. Nothing was changed: discard the database in memory, and ask the leader
@@ -20,9 +20,9 @@ extension DataDirectories {
     /// Keeps exactly the transactions up to `target`; durable on return.
     ///
     /// Removes later snapshots too, because they would restore the removed transactions. Call
-    /// `reset` on the writer of the log before.
+    /// `reset` on the writer of the log before. `keepsFormer`: false if the leader has all that is removed.
     package func truncateHistory(
-        to target: Zxid, in fileSystem: any FileSystem
+        to target: Zxid, keepsFormer: Bool = true, in fileSystem: any FileSystem
     ) throws(StorageError) -> TruncationOutcome {
         let snapshotFiles = try DataFile.list(.snapshot, in: snapshots, of: fileSystem)
         var base: DataFile?
@@ -45,7 +45,8 @@ extension DataDirectories {
             snapshotFiles.filter { $0.zxid >= base.zxid }
             + DataFile.holding(from: base.zxid.next, of: logFiles)
         var former: FormerHistory?
-        if end != nil || files.contains(where: { $0.zxid > target }), !Mutant.cutEndDeleted.isOn {
+        let removesAny = end != nil || files.contains { $0.zxid > target }
+        if keepsFormer, removesAny, !Mutant.cutEndDeleted.isOn {
             former = try setAside(files, end: end, as: .init(.cut, target), in: fileSystem)
         }
         try KnownZxids(beside: snapshots, in: fileSystem).keep(through: target)

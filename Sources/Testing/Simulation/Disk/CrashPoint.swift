@@ -13,7 +13,7 @@ package struct CrashPoint: Hashable, Sendable, CustomStringConvertible {
         case configuration, backup
         /// The dynamic files next to zoo.cfg: the current members, and the proposed ones.
         case members, proposal
-        /// A former history with its folder, and the mark of commits.
+        /// A former history with its folder, and the files that decide about it.
         case former
         /// Directories and all other files.
         case other
@@ -89,7 +89,8 @@ extension CrashPoint.Content {
         ("zoo.cfg.bak".utf8, .backup), ("zoo.cfg.dynamic.next".utf8, .proposal),
         ("zoo.cfg.dynamic.".utf8, .members), ("zoo.cfg".utf8, .configuration),
         ("cut-".utf8, .former), ("diverged-".utf8, .former), ("differing-".utf8, .former),
-        ("committedZxid".utf8, .former),
+        ("committedZxid".utf8, .former), ("epochMarks".utf8, .former),
+        ("rejectedHistory".utf8, .former),
     ]
 
     /// Returns the kind of a file from its name.

@@ -43,7 +43,7 @@ extension EnsembleSimulation {
 
     /// Checks a server that has performed effects.
     func look(at replica: Replica, _ host: Int) {
-        guard slips == nil else { return }
+        if let slips { return slips.look(at: replica, servers[host]) }
         let server = servers[host]
         if let reason = storageChecker.failure { fail(reason) }
         if replica.metrics[.digestMismatchesCount] > 0, sickness?.damaged != host {

@@ -34,7 +34,7 @@ extension EnsembleSimulation {
                 server.fileSystem, server: server.id, durable: server.durable,
                 isNew: !server.hasLostData, preallocationMax: preallocationMax,
                 checker: slips == nil ? storageChecker : nil, isNotingZxids: losesFiles)
-            disk.purgesItself = slips == nil
+            disk.slips = slips
             server.membership = server.files.committed
             server.proposed = server.files.proposed
             let replica = Replica(
@@ -48,8 +48,10 @@ extension EnsembleSimulation {
             network.listen(host: host, port: EnsembleSimulation.clientPort, true)
             replica.start(moment(host))
             replica.takePart(in: trial)
+            // Apache ZooKeeper does that, and writes no marks.
             let takesSnapshot =
-                snapshotsAtStart && random.chance(1, in: 2) || server.takesSnapshotAtStart
+                snapshotsAtStart && slips?.hasMarks != true && random.chance(1, in: 2)
+                || server.takesSnapshotAtStart
             server.takesSnapshotAtStart = false
             if takesSnapshot, replica.currentRole != .failed, !disk.lacksHistory {
                 disk.takeSnapshot(replica.databaseImage)

@@ -25,8 +25,8 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     private(set) var truncationCount = 0
     /// How often a snapshot has replaced the history.
     private(set) var savedCount = 0
-    /// Whether old files are removed without a call of `purge`.
-    var purgesItself = true
+    /// The operator who must know of each transaction and of each copy without a proof.
+    weak var slips: Slips?
     /// The last transaction that is durable.
     private(set) var durable = Zxid.none
     /// The epochs in the epoch files, and the epoch before the current one.
@@ -118,6 +118,7 @@ final class SimulatedReplicaDisk: ReplicaDisk {
 
     func append(_ entries: [LogEntry]) {
         checker?.appended(server, entries)
+        slips?.witness.logged(entries)
         takenBackTo = nil
         queue += entries
     }
@@ -168,14 +169,16 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         return found
     }
 
-    func truncate(to zxid: Zxid) throws(StorageError) -> TruncationOutcome {
+    func truncate(to zxid: Zxid, keepsFormer: Bool) throws(StorageError) -> TruncationOutcome {
+        if keepsFormer { slips?.willKeepWithoutProof(server) }
         fileSystem.activity = .truncating
         defer { fileSystem.activity = nil }
         log.reset()
         // A crash can interrupt the truncation, so expect only the shorter history.
         let before = durable
         durable = min(durable, zxid)
-        let outcome = try directories.truncateHistory(to: zxid, in: fileSystem)
+        let outcome = try directories.truncateHistory(
+            to: zxid, keepsFormer: keepsFormer, in: fileSystem)
         switch outcome {
         case .truncated:
             truncationCount += 1
@@ -209,6 +212,21 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         formerEpoch = self.currentEpoch
         self.currentEpoch = currentEpoch
         checker?.persisted(server, current: currentEpoch)
+    }
+
+    func storedMarks() throws(StorageError) -> EpochMarksFile.Content? {
+        try EpochMarksFile(directories, in: fileSystem).read()
+    }
+
+    func persist(_ marks: EpochMarksFile.Content) throws(StorageError) {
+        try EpochMarksFile(directories, in: fileSystem).write(marks)
+    }
+
+    func rejection() throws(StorageError) -> FormerHistory.Label? { try epochs.rejection.read() }
+
+    func persist(rejection: FormerHistory.Label) throws(StorageError) {
+        checker?.setAside(server, as: rejection)
+        try epochs.rejection.write(rejection)
     }
 
     // MARK: Reading the log for learners
@@ -263,7 +281,6 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     static let snapshotCountMax = 8
 
     private func purgeIfMany() {
-        guard purgesItself else { return }
         if fileSystem.fileCount(.snapshot) > SimulatedReplicaDisk.snapshotCountMax { purge() }
     }
 
@@ -285,10 +302,11 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         purgeIfMany()
     }
 
-    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]]) {
+    func beginSnapshot(_ zxid: Zxid, _ parts: [[UInt8]], marks: [UInt8]?) {
         fileSystem.activity = .snapshotting
         defer { fileSystem.activity = nil }
         snapshot = SnapshotBox()
+        if let marks { try? persist(.init(snapshot: zxid, marks: marks)) }
         snapshot.writer = try? SnapshotFileWriter(
             zxid, in: directories.snapshots, of: fileSystem)
         try? snapshot.writer?.append(Array(parts.joined()))
@@ -327,18 +345,19 @@ final class SimulatedReplicaDisk: ReplicaDisk {
     }
 
     func saveSnapshot(
-        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer,
-        keepingFormerAs label: FormerHistory.Label
+        _ zxid: Zxid, body: SnapshotBody, trailer: SnapshotTrailer, marks: [UInt8]?,
+        keepingFormerAs label: FormerHistory.Label?
     ) throws(StorageError) -> FormerHistory? {
         try flush()
+        if label?.kind == .cut { slips?.willKeepWithoutProof(server) }
         fileSystem.activity = .saving
         defer { fileSystem.activity = nil }
         log.reset()
         takenBackTo = nil
         durable = min(durable, zxid)
-        checker?.setAside(server, as: label)
+        if let label { checker?.setAside(server, as: label) }
         let former = try directories.replaceHistory(
-            keepingFormerAs: label, in: fileSystem, isNotingZxid: isNotingZxids
+            keepingFormerAs: label, marks: marks, in: fileSystem, isNotingZxid: isNotingZxids
         ) { () throws(StorageError) in
             var writer = try SnapshotFileWriter(zxid, in: directories.snapshots, of: fileSystem)
             for slice in body { try writer.append(slice) }

@@ -9,6 +9,8 @@ final class Depositor {
 
     /// Whether the client writes.
     var isActive = false { didSet { hangUp() } }
+    /// The only server that the client dials; nil for any.
+    var only: Int?
     private(set) var acknowledged: Set<Path> = []
 
     private unowned let ensemble: EnsembleSimulation
@@ -32,7 +34,7 @@ final class Depositor {
         if ensemble.now - heardAt > 600_000 { hangUp() }
         guard let end else {
             let running = ensemble.servers.indices.filter { ensemble.servers[$0].replica != nil }
-            guard let target = random.pick(running) else { return }
+            guard let target = only ?? random.pick(running) else { return }
             heardAt = ensemble.now
             self.end = ensemble.network.dial(
                 from: Depositor.host, to: target, port: EnsembleSimulation.clientPort,

@@ -7,32 +7,40 @@ import Storage
 // alarm and keeps it. Server 1 has the data.
 
 extension Slips {
+    static let openingCount: UInt64 = 12
+
     /// The voters other than server 1 that are just a majority.
-    private var majority: [Int] { Array(1...ensemble.membership.voters.count / 2 + 1) }
-    private var first: SimulatedServer { ensemble.servers[0] }
+    var majority: [Int] { Array(1...ensemble.membership.voters.count / 2 + 1) }
+    var first: SimulatedServer { ensemble.servers[0] }
 
     func open() {
-        switch ensemble.seed % 6 {
+        switch ensemble.seed % Slips.openingCount {
         case 0: rollBackBeforeElection()
         case 1: wipeMajority(writing: false)
         case 2: wipeMajority(writing: true)
         case 3: growStandalone()
         case 4: keepOneServer()
-        default: if ensemble.seed % 12 == 5 { rollBackTwice() } else { rollBackWithinEpoch() }
+        case 5: rollBackTwice()
+        case 6: outgrowFirstHistory()
+        case 7: rollBackWithinEpoch(isNoted: false)
+        case 8: catchUpOften()
+        case 9: runMemberAlone()
+        case 10: restartAfterRejection()
+        default: rollBackWithinEpoch(isNoted: true)
         }
         settle(hosts)
     }
 
     /// Lets the client write until it has more acknowledgements, and the servers catch up.
-    private func write(rest: Int64 = 100_000) {
-        let goal = depositor.acknowledged.count + random.number(1...12)
+    func write(count: Int? = nil, rest: Int64 = 100_000) {
+        let goal = depositor.acknowledged.count + (count ?? random.number(1...12))
         depositor.isActive = true
         for _ in 0..<200 where depositor.acknowledged.count < goal { pass(50_000) }
         depositor.isActive = false
         pass(rest)
     }
 
-    private func loseCommitMark() {
+    func loseCommitMark() {
         first.fileSystem.rearrange([CommitMark(Wreck.directories, in: first.fileSystem).path: nil])
     }
 
@@ -85,7 +93,9 @@ extension Slips {
     }
 
     /// The majority goes on in a later epoch, and lacks only znodes far below the root.
-    private func rollBackWithinEpoch() {
+    ///
+    /// `isNoted`: whether server 1 knows that these were committed.
+    private func rollBackWithinEpoch(isNoted: Bool) {
         settle(hosts)
         depositor.isActive = true
         for count in [1, 12] {
@@ -95,14 +105,34 @@ extension Slips {
         depositor.isActive = false
         pass(1_500_000)
         stop(hosts)
+        if !isNoted { loseCommitMark() }
         slip(majority) { $0.last }
         settle(majority)
-        // The end of the client's session is the first transaction of the new epoch.
-        pass(5_000_000)
+        guard hasMarks else {
+            // Apache ZooKeeper shows the loss only by a cut.
+            if isNoted, !hasLaterTransaction { requireAlarm() }
+            return
+        }
+        // The leader no longer has the fork in memory or in a log.
+        write(count: 30)
+        purge(majority)
+        stop(majority)
+        settle(majority)
+        guard isNoted else {
+            settle([0] + majority)
+            return wipeOtherSurvivors("a server has deleted the end of its log")
+        }
         requireAlarm()
     }
 
-    private func requireAlarm() {
+    /// Whether the leader has a transaction of its own epoch.
+    private var hasLaterTransaction: Bool {
+        ensemble.leaders.contains {
+            ensemble.servers[$0].disk.map { $0.durable.epoch == $0.currentEpoch } ?? true
+        }
+    }
+
+    func requireAlarm() {
         settle([0] + majority)
         // After a restart, the driver finds the alarm on the disk.
         let histories = try? FormerHistory.list(Wreck.directories, in: first.fileSystem)
@@ -111,18 +141,21 @@ extension Slips {
             return ensemble.fail("S24: server 1 has left committed transactions without an alarm")
         }
         ensemble.count("alarm")
-        for _ in 0..<Purge.keptCountMin {
-            write()
-            if let image = first.replica?.databaseImage { first.disk?.takeSnapshot(image) }
-        }
-        first.disk?.purge()
-        // Other survivors must not hide a loss.
+        depositor.isActive = true
+        purge([0])
+        depositor.isActive = false
+        // Without marks, each of these adds a copy.
+        if !hasMarks, random.chance(1, in: 2) { catchUp(FormerHistory.cutCountMax + 1) }
+        wipeOtherSurvivors("a server has removed the files of an alarm")
+    }
+
+    /// Requires all acknowledged writes on server 1 or on the majority; other survivors must not hide a loss.
+    func wipeOtherSurvivors(_ complaint: String) {
         let others = hosts.filter { $0 > 0 && !majority.contains($0) }
         let acknowledged = depositor.acknowledged
+        stop(others)
         slip(others) { _ in nil }
-        if !acknowledged.isSubset(of: onDisks) {
-            ensemble.fail("S23: a purge has removed the files of an alarm")
-        }
+        if !acknowledged.isSubset(of: onDisks) { ensemble.fail("S23: \(complaint)") }
     }
 
     /// A standalone server gets members, starts first, and is away just after they have heard it.

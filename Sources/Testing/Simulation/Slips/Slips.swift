@@ -1,14 +1,12 @@
-import AviaryJute
 import AviaryRecords
-import DataHistory
 import Quorum
 import ServerCore
 import Storage
 
 /// An operator who wipes any disks, or rolls them back, also those of a majority.
 ///
-/// The ensemble then has several histories, so the usual checks are off. What must hold: a server deletes
-/// no acknowledged write that has survived the slips. Times are in microseconds.
+/// The ensemble then has several histories, so the usual checks are off, and Slips+Checks.swift has others.
+/// The servers purge as usual. Times are in microseconds.
 final class Slips {
     unowned let ensemble: EnsembleSimulation
     let depositor: Depositor
@@ -18,7 +16,12 @@ final class Slips {
     /// Earlier states of each disk.
     private var copies: [Int: [SimulatedFileSystem]] = [:]
     /// The acknowledged writes whose last copy the operator has destroyed.
-    private var destroyed: Set<Path> = []
+    private(set) var destroyed: Set<Path> = []
+    /// The writes that each server has kept only in a folder `cut`, for lack of a proof.
+    var unproven: [ServerID: Set<Path>] = [:]
+    var witness = TreeWitness()
+    /// Whether a member has continued its epoch as a standalone server, and so has no marks for it.
+    var hasRunAlone = false
 
     init(_ ensemble: EnsembleSimulation, random: SeededGenerator) {
         var random = random
@@ -28,6 +31,9 @@ final class Slips {
     }
 
     var hosts: [Int] { Array(ensemble.servers.indices) }
+
+    /// Whether leaders send their marks; if not, they stand for Apache ZooKeeper.
+    var hasMarks: Bool { ensemble.seed / Slips.openingCount % 3 != 1 }
 
     func run() {
         ensemble.queue.schedule(.writer(0), at: 0)
@@ -41,7 +47,8 @@ final class Slips {
         for server in ensemble.servers { server.fileSystem.cancelFault() }
         settle(hosts)
         // A write lets the servers compare their trees.
-        pass(1_500_000)
+        pass(2_500_000)
+        purge(hosts)
         depositor.isActive = false
         settle(hosts)
         let served = ensemble.servers.reduce(into: Set<Path>()) { $0.formUnion(tree(of: $1)) }
@@ -68,6 +75,7 @@ final class Slips {
             for host in stopped { start([host], after: random.number(0...1_500_000)) }
         }
         for server in ensemble.servers where random.chance(1, in: 3) { acceptEmpty(at: server) }
+        if random.chance(1, in: 4) { purge(chosen) }
     }
 
     // MARK: What the operator does
@@ -118,6 +126,20 @@ final class Slips {
         destroyed = depositor.acknowledged.subtracting(onDisks)
     }
 
+    /// Lets servers take so many snapshots, while the client writes, that a purge removes all older files.
+    func purge(_ hosts: [Int]) {
+        for _ in 0..<Purge.keptCountMin {
+            for host in hosts {
+                ensemble.servers[host].replica?.snapshotWanted(ensemble.moment(host))
+                ensemble.perform(host)
+            }
+            pass(100_000)
+        }
+        for host in hosts where ensemble.servers[host].replica != nil {
+            ensemble.servers[host].disk?.purge()
+        }
+    }
+
     /// Types the command that a server beside empty ones advises.
     func acceptEmpty(at server: SimulatedServer) {
         guard let host = ensemble.servers.firstIndex(where: { $0 === server }),
@@ -143,53 +165,16 @@ final class Slips {
             where ensemble.servers[host].disk?.currentEpoch ?? .zero < promised {
                 ensemble.crash(host)
             }
+            // A rejected history can be the best one that is left. The operator then accepts its loss.
+            if round % 200 == 0, ensemble.leaders.isEmpty {
+                let rejected = some.filter { hasRejected(ensemble.servers[$0]) }
+                stop(rejected)
+                slip(rejected) { _ in nil }
+                start(rejected)
+            }
             // Empty servers wait for a server whose data they have seen, also if that is wiped.
             if round % 100 == 0 { some.forEach(ensemble.crash) }
         }
         ensemble.fail("not settled after healing")
-    }
-
-    // MARK: Where the writes are
-
-    /// The acknowledged writes that have survived on some disk.
-    private var owed: Set<Path> { depositor.acknowledged.subtracting(destroyed) }
-
-    func require(in found: Set<Path>, _ complaint: String) {
-        guard let lost = owed.subtracting(found).min() else { return }
-        ensemble.fail("S23: the acknowledged znode \(lost) is \(complaint)")
-    }
-
-    func requireOnDisks() { require(in: onDisks, "on no disk any more") }
-
-    func tree(of server: SimulatedServer) -> Set<Path> {
-        guard let (_, body, trailer) = server.replica?.databaseImage else { return [] }
-        var list = ZnodeList()
-        _ = try? SnapshotImage.read(
-            SnapshotImage.make(body: body, trailer: trailer).rawSpan, into: &list)
-        return Set(list.znodes.keys)
-    }
-
-    var onDisks: Set<Path> {
-        ensemble.servers.reduce(into: []) { found, server in
-            let files = server.fileSystem.remains(seed: 0)
-            found.formUnion(restored(try? DataPlace(Wreck.directories, in: files)))
-            found.formUnion(setAside(on: server))
-        }
-    }
-
-    private func setAside(on server: SimulatedServer) -> Set<Path> {
-        let files = server.fileSystem.remains(seed: 0)
-        let histories = (try? FormerHistory.list(Wreck.directories, in: files)) ?? []
-        return histories.reduce(into: []) {
-            $0.formUnion(restored(try? DataPlace(at: $1.snapshots, in: files)))
-        }
-    }
-
-    /// Returns the znodes that `aviary restore` brings back from some files.
-    private func restored(_ place: DataPlace?) -> Set<Path> {
-        guard let place, let znodes = try? Restoration(place, to: nil).znodes(below: .root) else {
-            return []
-        }
-        return Set(znodes.keys)
     }
 }
