@@ -111,9 +111,6 @@ class World:
         first = max((zxid for zxid, _ in logs if zxid <= needed), default=0)
         for zxid, path in snapshots[:-SNAPSHOTS_KEPT] + [(zxid, path) for zxid, path in logs if zxid < first]:
             path.unlink(missing_ok=True)
-        for path in folder.glob("cut-*"):
-            if int(path.name.split("-")[1], 16) < needed:
-                shutil.rmtree(path, ignore_errors=True)
 
     # -- servers
     def __iter__(self):

@@ -7,7 +7,7 @@ import subprocess
 
 from . import places
 
-COMMIT = "ca3d38e4c9ab49464bb5b8a93fabaaa64e43071c"
+COMMIT = "ae91d6ec2bd8d19113cb2031897ab2a4933b2dc3"
 # Release 0.2 has closed trees without keeping their former ACLs.
 WITHOUT_NOTES = "1ce95e3fd1705dcf52faf1a4900cc3840337fc4c"
 FOLDER = places.TOOLS / "previous" / COMMIT[:8]

@@ -169,10 +169,15 @@ def test_trees_are_compared_with_those_of_apache_zookeeper(
     # A leader of Apache ZooKeeper sends its tree to a server that joins later, so the odd one begins with it.
     ensemble.start(odd or 1, 3).wait_ready()
     ensemble.start(3 - (odd or 1)).wait_ready()
-    client = kazoo(ensemble[1].address)
+    client = kazoo(ensemble[3].address)
     # Apache ZooKeeper tells the digest at every 128th zxid.
     for number in range(130):
         client.create(f"/n{number}")
+    if odd == 1:
+        # No voter of Apache ZooKeeper answers a question about its tree, so the leader's counts.
+        eventually(lambda: "version-2/differing-" in ensemble[1].log, 60, "the copy")
+        assert kazoo(ensemble.wait_ready()[1].address).get("/a")[0] == b"right"
+        return
     eventually(lambda: len({each.zxid() for each in ensemble}) == 1, 20, "the last write on all servers")
     spec = spec_of(ensemble.servers, tmp_path)
     if odd:
