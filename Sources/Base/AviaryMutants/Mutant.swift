@@ -36,6 +36,16 @@ package enum Mutant: String, CaseIterable, Sendable {
     case leftoverJoins
     /// A joining server always replaces another one with its id.
     case twinReplaces
+    /// A server ignores another member list, although its holders are a majority of it.
+    case rivalListIgnored
+    /// An election needs no majority of the last leader's member list.
+    case lastListForgotten
+    /// Servers without data count as holders of their member list.
+    case emptyHoldersCount
+    /// A server follows a leader with another member list only on the word of its own majority.
+    case otherListNotFollowed
+    /// A server waits for stopped servers that the operator has removed from its member list.
+    case removedServersAwaited
     /// A leader announces the epoch from before its election, its followers the current one.
     case formerEpochTold
 

@@ -22,6 +22,8 @@ struct PeerContext {
     var reported: Membership?
     /// The versions under which other servers know the fixed members of this one.
     var versionsOfSameMembers: [ServerID: Int64] = [:]
+    /// The fixed member lists of other servers.
+    var lists = MemberLists()
     var effects = EffectList()
     /// The role that the replica was told last.
     private(set) var role = QuorumRole.looking
@@ -147,9 +149,11 @@ struct PeerContext {
     var syncTime: Int64 { times.syncLimit }
 
     /// Returns whether `servers` are a quorum of the configuration in force and of a proposed one.
+    ///
+    /// While fixed lists differ, they must be a quorum of those too; see `MemberLists`.
     func isQuorum(_ servers: some Collection<ServerID>) -> Bool {
         if Mutant.changeByNewQuorum.isOn { return isQuorum(servers, of: lastSeen) }
-        guard isQuorum(servers, of: committed) else { return false }
+        guard isQuorum(servers, of: committed), isQuorumOfOtherLists(servers) else { return false }
         if Mutant.changeByOldQuorum.isOn { return true }
         return lastSeen.version <= committed.version || isQuorum(servers, of: lastSeen)
     }

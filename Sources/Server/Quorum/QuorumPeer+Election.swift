@@ -10,6 +10,7 @@ extension QuorumPeer {
     mutating func look() {
         activity = .electing
         context.reported = nil
+        context.lists.isOpen = true
         mesh.beginElection()
         election.look(context)
         exchange()
@@ -39,6 +40,7 @@ extension QuorumPeer {
                     if !context.isHearsay(notification), !isFirst || !misplacesJoiner(membership) {
                         adopt(membership)
                     }
+                    compareLists(membership, notification, from: server)
                     if notification.state == .leading { heardLeader(server, notification) }
                     if activity == .electing { context.hear(notification.configuration ?? []) }
                     if notification.state == .looking, context.committed.isVoter(server) {
@@ -57,6 +59,7 @@ extension QuorumPeer {
                     if suspicion.leader == learner?.leader { noteWhereabouts(.none, of: server) }
                     learner?.received(suspicion, from: server, &context)
                 case .unreachable(let server):
+                    giveUpOutsider(server)
                     election.cannotReach(server, context)
                 }
             }
@@ -141,6 +144,7 @@ extension QuorumPeer {
     mutating func electionHitDeadline() {
         election.hitDeadline(context)
         callAbsentVoters()
+        checkWaitForLists()
         redialLeaderIfDue()
         exchange()
         mesh.callers.hitDeadline(&context)

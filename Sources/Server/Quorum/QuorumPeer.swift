@@ -33,6 +33,7 @@ package struct QuorumPeer {
     var activity = Activity.idle
     var rollCall = RollCall()
     var joinWatch = JoinWatch()
+    var listReports = ListReports()
     /// What the end of the last role has told about the next leader.
     private var parting: (succession: Succession?, lost: ServerID?) = (nil, nil)
     /// The configuration in the last notification, as bytes and decoded; `membership` is nil if
@@ -104,6 +105,7 @@ package struct QuorumPeer {
             election.settle(context.history.currentEpoch)
             context.confirmFounding()
             context.outage = Outage()
+            if context.lists.isOpen { closeLists() }
         }
         if activity == .electing, election.mayBegin { begin() }
         if activity == .electing { takeDecision() }

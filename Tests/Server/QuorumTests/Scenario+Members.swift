@@ -23,6 +23,15 @@ extension Scenario {
         start(number - 1)
     }
 
+    /// `list 3 for 1 2`: from their next start, the files of servers 1 and 2 list the first three servers.
+    func editList(_ verb: ScenarioVerb) throws(ScenarioMistake) {
+        let members = servers.prefix(try verb.number(0)).map(\.member)
+        guard try verb.word(1) == "for" else { throw verb.mistake("for which servers?") }
+        for place in 2..<verb.words.count {
+            servers[try host(verb, place)].membership = Membership(version: 0, members: members)
+        }
+    }
+
     /// `reconfig 3 add 4`, `reconfig 3 remove 1`, `reconfig 3 observer 2`: server 3 is the leader.
     func reconfigure(_ verb: ScenarioVerb) throws(ScenarioMistake) {
         let host = try verb.number(0) - 1

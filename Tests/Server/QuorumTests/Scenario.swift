@@ -88,6 +88,7 @@ final class Scenario {
         case "masters": hasMasters = true
         case "diskless": isDiskless = true
         case "room": roomForObservers = try verb.number(0)
+        case "list": try editList(verb)
         case "join": try join(verb)
         case "reconfig": try reconfigure(verb)
         case "handover": try handOver(verb)

@@ -20,7 +20,9 @@ extension Election {
         guard isLeader(vote, by: votes) else { return false }
         if vote.leader == me { return agree(votes, on: vote, context) }
         let servers = Set(votes.filter { $0.value.agrees(with: vote) }.keys)
+        if hasQuorumOfItsList(vote, by: votes, context) { return true }
         return context.isQuorum(servers, of: context.committed)
+            && context.isQuorumOfOtherLists(servers)
     }
 
     /// Returns whether the leader itself confirms that it leads.
@@ -48,8 +50,10 @@ extension Election {
     /// Returns whether a server that was cut off may follow a leader on that leader's word alone.
     ///
     /// It may reach no other voter. The leader has counted a quorum, and needs one for its epoch too.
+    /// But it may not know of another list that counts here.
     func believes(_ vote: Vote, from server: ServerID, _ context: PeerContext) -> Bool {
         context.outage.cutOffAt != nil && vote.state == .leading && vote.leader == server
             && vote.epoch >= Int64(context.history.currentEpoch.rawValue)
+            && context.lists.others.isEmpty
     }
 }

@@ -83,7 +83,7 @@ struct Election {
         // A server that may have lost its data must not look like one that never had any.
         let isCandidate =
             (mayVote || context.settings.mayBegin) && context.committed.isVoter(me)
-            && sitsOutUntil == nil
+            && sitsOutUntil == nil && !context.leavesLeadToCommonVoters
         if isCandidate || mayVote {
             initial = Vote(
                 leader: isCandidate ? me : Vote.none.leader, zxid: Election.last(context.history),
@@ -244,13 +244,14 @@ struct Election {
     }
 
     /// Makes this server a candidate if it has more history than the peer's candidate and is a
-    /// voter only in the proposed configuration.
+    /// voter only in the proposed configuration, or only in some of the fixed lists.
     ///
     /// In other cases it does not stand, because servers that do not know that configuration cannot
     /// vote for it.
     private mutating func standIfNeeded(against vote: Vote, _ context: PeerContext) {
         guard initial.leader == Vote.none.leader, sitsOutUntil == nil,
             context.everyVoter.contains(me),
+            context.lists.others.isEmpty || context.committed.isVoter(me),
             (initial.epoch, initial.zxid) > (vote.epoch, vote.zxid)
         else { return }
         initial.leader = me

@@ -16,7 +16,7 @@ extension PeerContext {
     /// The text of the configurations for a notification.
     var notedConfiguration: [UInt8] {
         let text = Array(committed.text.utf8)
-        guard pendingChange != nil else { return text }
+        guard pendingChange != nil else { return text + passedOnLists }
         let next = lastSeen.text.split(separator: "\n").map { PeerContext.prefix + $0 }
         return text + Array(("\n" + next.joined(separator: "\n")).utf8)
     }
@@ -47,24 +47,28 @@ extension PeerContext {
     mutating func compare(_ told: Membership?, in text: [UInt8], of server: ServerID) {
         guard !settings.reconfigEnabled, committed.member(server) != nil else { return }
         versionsOfSameMembers[server] = nil
-        guard let told, told.voters == committed.voters, told.groups == committed.groups,
-            told.weights == committed.weights, !text.contains(PeerContext.prefix.utf8)
+        guard let told, told.hasSameQuorums(as: committed),
+            !text.contains(PeerContext.prefix.utf8)
         else { return }
         versionsOfSameMembers[server] = told.version
     }
 
-    /// Returns a member of the configuration in force, else of the proposed or the reported one.
+    /// Returns a member of the configuration in force, else of the proposed or the reported one,
+    /// else of another fixed list that counts.
     func member(_ server: ServerID) -> Member? {
         committed.member(server) ?? lastSeen.member(server) ?? reported?.member(server)
+            ?? lists.others.lazy.compactMap { $0.member(server) }.first
     }
 
-    /// All voters of the configuration in force, of the proposed one and of the reported one.
+    /// All voters of the configuration in force, of the proposed and the reported one, and of
+    /// the other fixed lists that count.
     var everyVoter: [ServerID] {
         var voters = Set(committed.voters)
         if pendingChange != nil { voters.formUnion(lastSeen.voters) }
         if let reported, reported.version > max(committed.version, lastSeen.version) {
             voters.formUnion(reported.voters)
         }
+        for list in lists.others { voters.formUnion(list.voters) }
         return voters.sorted()
     }
 }

@@ -120,6 +120,8 @@ package struct FailoverTimes {
     static let observerRest: Int64 = 200
     /// Without a rest, a learner would fail at the same leader without end.
     var learnerRest: Int64 { tick }
+    /// An election that takes this long while member lists differ waits for a server.
+    var listWait: Int64 { 2 * tick }
 
     /// Returns how long a server waits for a leader or a majority that seems to be elsewhere.
     ///
