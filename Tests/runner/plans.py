@@ -24,7 +24,7 @@ CORES = os.cpu_count() or 1
 # What only computes takes the time that the tests with servers leave.
 IDLE = ("nice", "-n", 19)
 # The unit tests simulate the recipes.
-KINDS = ("--peers", "--copies", "--ensemble", "--planned", "--locks", "--moves", "--files", "--repairs", "--sickness", "--slips")
+KINDS = ("--peers", "--copies", "--lists", "--ensemble", "--planned", "--locks", "--moves", "--files", "--repairs", "--sickness", "--slips")
 SEEDS, SEEDS_AT_ONCE = 1000, 50
 NO_TEST_LEFT = 5
 

@@ -48,6 +48,9 @@ struct MutantHunt {
                     if mutant.isOfCopies {
                         return SimulationRun(.copies, seed: seed).report().failure
                     }
+                    if mutant.isOfLists {
+                        return SimulationRun(.lists, seed: seed).report().failure
+                    }
                     if mutant.isOfWholeServers { return EnsembleSimulation(seed: seed).run() }
                     // A run of whole servers takes as long as four runs of peers.
                     return QuorumSimulation(seed: seed).run()
@@ -80,6 +83,14 @@ struct MutantHunt {
         /// Whether only two servers with one id, or the disk of another ensemble, can show the mutant.
         fileprivate var isOfCopies: Bool {
             [.cloneJoins, .cloneReplacesAbsent, .leftoverJoins, .twinReplaces].contains(self)
+        }
+
+        /// Whether only servers with different member lists can show the mutant.
+        fileprivate var isOfLists: Bool {
+            [
+                .rivalListIgnored, .lastListForgotten, .emptyHoldersCount, .otherListNotFollowed,
+                .removedServersAwaited,
+            ].contains(self)
         }
 
         /// Whether only the holders of locks can show the mutant.

@@ -15,7 +15,7 @@ struct Simulate {
                simulate --history DIR TRANSACTIONS
                simulate --serve <FRAMES
         KIND is --peers, --copies, --ensemble, --planned, --recipes, --locks, --moves, --disasters, --files, --repairs,
-        --sickness or --slips
+        --lists, --sickness or --slips
         """
     private static let serverKinds: [SimulationRun.Kind] = [.peers, .ensemble, .planned]
 
@@ -47,7 +47,10 @@ struct Simulate {
                 serverKinds
                 + (program.wantsDigests
                     ? []
-                    : [.recipes, .locks, .moves, .disasters, .files, .copies, .sickness, .slips])
+                    : [
+                        .lists, .recipes, .locks, .moves, .disasters, .files, .copies, .sickness,
+                        .slips,
+                    ])
         }
         OwnProcess.end(program.run())
     }
@@ -64,6 +67,7 @@ struct Simulate {
             case "--digests": wantsDigests = true
             case "--peers": campaign.kinds.append(.peers)
             case "--copies": campaign.kinds.append(.copies)
+            case "--lists": campaign.kinds.append(.lists)
             case "--ensemble": campaign.kinds.append(.ensemble)
             case "--planned": campaign.kinds.append(.planned)
             case "--repairs": campaign.kinds.append(.repairs)

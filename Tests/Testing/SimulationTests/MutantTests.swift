@@ -25,6 +25,11 @@ func `the simulator detects a copy that joins`(mutant: Mutant) {
     #expect(isNoticed(mutant) { SimulationRun(.copies, seed: $0).report().failure })
 }
 
+@Test(arguments: [.otherListNotFollowed, .removedServersAwaited] as [Mutant])
+func `the simulator detects a roll of a member list that never ends`(mutant: Mutant) {
+    #expect(isNoticed(mutant) { SimulationRun(.lists, seed: $0).report().failure })
+}
+
 @Test func `the simulator detects a deliberate bug in recipes`() {
     #expect(isNoticed(.trustUnlimited) { SimulationRun(.recipes, seed: $0).report().failure })
 }

@@ -34,6 +34,13 @@ func `clones and leftovers stay outside, and the ensemble works`(seed: UInt64) {
     #expect(SimulationRun(.copies, seed: seed).report().failure == nil)
 }
 
+@Test(arguments: Part.of(1...700 as ClosedRange<UInt64>, few: 10))
+func `a roll of an edited member list ends, with one leader and all writes`(seed: UInt64) {
+    let report = SimulationRun(.lists, seed: seed).report()
+    #expect(report.failure == nil)
+    #expect(report.counts["acknowledged", default: 0] > 0)
+}
+
 @Test(arguments: Part.of(1...700 as ClosedRange<UInt64>, few: 20))
 func `former and recovered servers stay apart, and a recovered majority works`(seed: UInt64) {
     var options = QuorumSimulation.Options()

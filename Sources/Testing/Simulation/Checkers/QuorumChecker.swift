@@ -7,15 +7,12 @@ import Quorum
 struct QuorumChecker {
     typealias Fail = (String) -> Void
 
-    let membership: Membership
     /// All transactions that any server has delivered, in their common order.
     private(set) var history: [Proposal] = []
     /// The established leader of each epoch.
     private var leaders: [Epoch: ServerID] = [:]
     /// The transactions in the log of each leader when its epoch began.
     private var initial: [Epoch: [Zxid]] = [:]
-
-    init(membership: Membership) { self.membership = membership }
 
     // MARK: S2, S9, S10: leaders
 
@@ -87,7 +84,9 @@ struct QuorumChecker {
     ///
     /// A lost disk counts too, because the leader may have counted the acknowledgement of its
     /// server.
-    func committed(_ proposal: Proposal, _ servers: [SimulatedPeer], _ fail: Fail) {
+    func committed(
+        _ proposal: Proposal, by membership: Membership, _ servers: [SimulatedPeer], _ fail: Fail
+    ) {
         let count = servers.count { server in
             membership.isVoter(server.member.id)
                 && (server.disk.holds(proposal.zxid)

@@ -29,7 +29,7 @@ extension QuorumSimulation {
                 if case .leading = servers[$0].role { return true }
                 return false
             }
-            if let leader = random.pick(leaders) { crash(leader) }
+            if let leader = random.pick(leaders), mayCrashLeader { crash(leader) }
         case .partition: partition(&random)
         case .deafness: network.block(from: host, to: other)
         case .heal: network.heal(now: now)

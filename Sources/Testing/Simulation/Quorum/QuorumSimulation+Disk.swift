@@ -129,7 +129,7 @@ extension QuorumSimulation {
                 packetChecker.delivers(id, proposal.zxid, fail)
             }
             if case .leading(let epoch) = servers[host].role, epoch == proposal.zxid.epoch {
-                checker.committed(proposal, servers, fail)
+                checker.committed(proposal, by: servers[host].list ?? membership, servers, fail)
             }
             delivered(proposal, host)
         case .roleChanged(let role):

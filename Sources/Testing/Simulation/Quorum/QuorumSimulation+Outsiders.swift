@@ -7,8 +7,8 @@ import Quorum
 extension QuorumSimulation {
     private static let recoveryEpoch = Epoch(1001)
 
-    /// The servers that are not outsiders.
-    var insiders: [SimulatedPeer] { servers.filter { !$0.isOutsider } }
+    /// The servers that are neither outsiders nor switched off.
+    var insiders: [SimulatedPeer] { servers.filter { !$0.isOutsider && !$0.isSwitchedOff } }
 
     /// Gives recovered data to some servers, and former data to the others.
     func divideByRecovery() {

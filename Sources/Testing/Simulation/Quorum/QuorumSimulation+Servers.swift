@@ -7,7 +7,9 @@ import Quorum
 extension QuorumSimulation {
     /// Starts a server with the content of its disk.
     func start(_ host: Int) {
-        guard servers[host].peer == nil, !delaysCopy(host) else { return }
+        guard servers[host].peer == nil, !servers[host].isSwitchedOff, !delaysCopy(host) else {
+            return
+        }
         var settings = QuorumSettings(
             myID: servers[host].member.id, tickTime: QuorumSimulation.tickTime,
             connectTimeout: 400)
@@ -55,7 +57,7 @@ extension QuorumSimulation {
     /// could start a new ensemble while the others are away. Servers without data cannot detect
     /// this case. After a recovery, only an outsider loses its disk, and then joins as a new server.
     private func wipeOnce(_ host: Int) {
-        guard !isCalm, counts["wipe"] == nil, random.chance(1, in: 8),
+        guard !isCalm, roll == nil, counts["wipe"] == nil, random.chance(1, in: 8),
             servers.allSatisfy({ $0.disk.currentEpoch > .zero }),
             mayLoseDisk(servers[host])
         else { return }
@@ -130,7 +132,8 @@ extension QuorumSimulation {
     func perform(_ host: Int) {
         while let effects = servers[host].peer?.takeEffects(), !effects.isEmpty {
             for effect in effects {
-                if !isCalm, options.limits.hasSuddenDeaths, random.chance(suddenDeaths, in: 100_000)
+                if !isCalm, roll == nil, options.limits.hasSuddenDeaths,
+                    random.chance(suddenDeaths, in: 100_000)
                 {
                     crash(host)
                     return
@@ -203,7 +206,8 @@ extension QuorumSimulation {
             PacketChecker.Link(
                 connection: end.connection, from: servers[host].member.id,
                 to: servers[to].member.id),
-            servers[host].disk.checked, streamsFollow: false, governing: { _ in [membership] },
+            servers[host].disk.checked, streamsFollow: false,
+            governing: { _ in [servers[host].list ?? membership] },
             copies: nil, fail)
     }
 

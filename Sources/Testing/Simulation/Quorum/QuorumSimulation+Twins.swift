@@ -27,7 +27,7 @@ extension QuorumSimulation {
 
     /// Returns the members in the files of a server; one that joins lists itself too.
     func members(knownTo server: SimulatedPeer) -> Membership {
-        var known = membership
+        var known = server.list ?? membership
         if known.member(server.member.id) == nil { known.members.append(server.member) }
         return known
     }

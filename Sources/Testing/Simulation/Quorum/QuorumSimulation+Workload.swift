@@ -7,12 +7,12 @@ import Quorum
 extension QuorumSimulation {
     /// Writes or syncs on a random server.
     func write() {
-        if !isCalm || !isSettled {
+        if !isCalm || roll?.isOver == false || !isSettled {
             queue.schedule(.write, at: now + random.number(500...(isCalm ? 100_000 : 20_000)))
         }
         let serving = servers.indices.filter { servers[$0].isServing }
         guard let host = random.pick(serving), servers[host].stoppedUntil <= now,
-            operationCount < options.limits.operationCountMax ?? .max
+            roll?.pausesWrites != true, operationCount < options.limits.operationCountMax ?? .max
         else { return }
         for _ in 0..<random.number(1...4) {
             lastOperation += 1

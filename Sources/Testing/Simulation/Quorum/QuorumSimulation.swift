@@ -36,6 +36,8 @@ package final class QuorumSimulation {
         package var isRecovered = false
         /// Whether clones of voters run too, or servers with the disks of an earlier ensemble.
         package var hasCopies = false
+        /// Whether an operator rolls out an edited member list.
+        package var editsList = false
         /// Whether to print every step.
         package var isTraced = false
 
@@ -60,6 +62,7 @@ package final class QuorumSimulation {
     let packetChecker = PacketChecker()
     var schedule: FaultSchedule
     var lastWord: CrashAfterPacket?
+    var roll: ListRoll?
     /// Repeats old election messages on new connections.
     var echo: ElectionEcho
     var isCalm = false
@@ -94,7 +97,7 @@ package final class QuorumSimulation {
                 role: number <= voters ? .participant : .observer)
         }
         self.membership = Membership(version: 0, members: members)
-        self.checker = QuorumChecker(membership: membership)
+        self.checker = QuorumChecker()
         let isNew = random.chance(1, in: 2)
         self.schedule = FaultSchedule(
             QuorumSimulation.faultKinds, random: random.fork(), limits: options.limits)
@@ -115,6 +118,7 @@ package final class QuorumSimulation {
         self.random = random
         if options.isRecovered { divideByRecovery() }
         if options.hasCopies { addCopies() }
+        if options.editsList { prepareRoll() }
     }
 
     /// Executes the run; returns nil if it was successful, otherwise the first failure.
@@ -124,6 +128,7 @@ package final class QuorumSimulation {
         }
         queue.schedule(.write, at: 100_000)
         queue.schedule(.chaos, at: 200_000)
+        rollOut()
         run(until: options.limits.chaosTime ?? options.chaosTime)
         heal()
         let end = now + options.calmTime
@@ -219,7 +224,8 @@ package final class QuorumSimulation {
 
     func fail(_ reason: String) {
         if failure == nil {
-            failure = (options.hasCopies ? "copies " : "") + "seed \(seed), \(now) us: \(reason)"
+            let kind = options.hasCopies ? "copies " : options.editsList ? "lists " : ""
+            failure = kind + "seed \(seed), \(now) us: \(reason)"
             trace { reason }
         }
     }

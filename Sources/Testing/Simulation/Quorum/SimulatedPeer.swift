@@ -13,6 +13,10 @@ final class SimulatedPeer {
     var original: SimulatedPeer?
     /// Whether it checks callers and foundings, in a run with copies.
     var knowsCopies = true
+    /// The members in its zoo.cfg, in a run that edits them.
+    var list: Membership?
+    /// Whether the operator keeps it from starting.
+    var isSwitchedOff = false
     /// nil while the server is down.
     var peer: QuorumPeer?
     private(set) var tree = ToyTree()

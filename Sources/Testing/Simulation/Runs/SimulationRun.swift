@@ -8,6 +8,8 @@ package struct SimulationRun: Sendable {
         case peers
         /// Such peers, with clones of voters or with disks that an earlier ensemble has left.
         case copies
+        /// Such peers, while an operator rolls out an edited member list by restarts.
+        case lists
         /// Complete servers with clients and files.
         case ensemble
         /// Complete servers whose members an operator changes step by step.
@@ -80,11 +82,12 @@ package struct SimulationRun: Sendable {
     /// Executes the run and returns its result.
     package func report(isTraced: Bool = false) -> Report {
         switch kind {
-        case .peers, .copies:
+        case .peers, .copies, .lists:
             var options = QuorumSimulation.Options()
             options.isTraced = isTraced
             options.limits = limits
             options.hasCopies = kind == .copies
+            options.editsList = kind == .lists
             let simulation = QuorumSimulation(seed: seed, options: options)
             let failure = simulation.run()
             return Report(

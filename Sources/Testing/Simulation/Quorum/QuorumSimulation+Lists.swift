@@ -1,0 +1,170 @@
+import AviaryJute
+import AviaryRecords
+import Quorum
+
+// Runs in which an operator rolls out an edited member list, one restart after the other.
+//
+// The servers can always reach each other, but links, disks and processes can be slow.
+
+/// The operator's plan.
+struct ListRoll {
+    enum Step {
+        /// Starts or restarts a server with the new list.
+        case restart(host: Int)
+        /// Stops a server that the new list lacks.
+        case remove(host: Int)
+        /// Pauses the writes until all servers have them, and then stops all that the new list lacks.
+        case keepSurvivors
+    }
+
+    static let faultKinds: [Fault] = [
+        .heal, .reset, .slowNetwork, .slowLink, .slowDisk, .pause, .snapshot, .purge, .crashLeader,
+    ]
+    private static let edits: [(old: [Int], new: [Int])] = [
+        ([1, 2, 3], [1, 2, 3, 4, 5]), ([1, 2, 3], [1, 2, 3, 4, 5]), ([1, 2, 3], [1, 2, 3, 4, 5]),
+        ([1, 2, 3], [1, 2, 3, 4]), ([1, 2, 3], Array(1...7)), ([1], [1, 2, 3]),
+        (Array(1...5), Array(1...7)), ([1, 2, 3], [1, 2, 4]),
+        (Array(1...5), [1, 2, 3]), (Array(1...5), [1, 2, 3]), (Array(1...7), [1, 2, 3]),
+        (Array(1...5), [1, 2]), ([1, 2, 3], [1]),
+    ]
+
+    let old: Membership
+    let new: Membership
+    private(set) var steps: [Step] = []
+    /// Whether the operator waits until a restarted server serves, as a StatefulSet does.
+    let isPatient: Bool
+    var pausesWrites = false
+    var isOver = false
+
+    init(_ random: inout SeededGenerator) {
+        let (before, after) = ListRoll.edits[random.below(ListRoll.edits.count)]
+        (old, new) = (ListRoll.list(before), ListRoll.list(after))
+        let kept = before.filter(after.contains)
+        let added = after.filter { !kept.contains($0) }.map { Step.restart(host: $0 - 1) }
+        var removed = before.filter { !kept.contains($0) }.map { Step.remove(host: $0 - 1) }
+        var restarts = kept.map { Step.restart(host: $0 - 1) }
+        let order = random.below(4)
+        if order == 0 { restarts = ListRoll.shuffled(restarts, &random) }
+        if order > 1 { restarts.reverse() }
+        // New servers vote only once they have the data, so a majority of them must get it first.
+        let needsAdded = kept.count <= after.count / 2
+        isPatient = needsAdded || random.chance(2, in: 3)
+        // The removed servers may be the only ones with a write if they are a majority.
+        if kept.count <= before.count / 2 { removed = [.keepSurvivors] }
+        switch needsAdded || kept.count <= before.count / 2 ? 0 : random.below(4) {
+        case 0, 1: steps = added + removed + restarts
+        case 2: steps = restarts + added + removed
+        default: steps = ListRoll.shuffled(added + restarts + removed, &random)
+        }
+        // Or they run until the end, and the restarted servers follow one of them.
+        if added.isEmpty, kept.count > 2, kept.count <= before.count / 2, random.chance(1, in: 2) {
+            steps = restarts + removed
+        }
+    }
+
+    /// All servers of both lists.
+    var members: [Member] { old.members + new.members.filter { old.member($0.id) == nil } }
+
+    private static func shuffled(_ steps: [Step], _ random: inout SeededGenerator) -> [Step] {
+        var mixed: [Step] = []
+        for step in steps { mixed.insert(step, at: random.number(0...mixed.count)) }
+        return mixed
+    }
+
+    private static func list(_ numbers: [Int]) -> Membership {
+        let members = numbers.map { number in
+            Member(
+                id: ServerID(Int64(number)), quorum: Endpoint(host: "host", port: UInt16(number)),
+                election: Endpoint(host: "host", port: UInt16(100 + number)), client: nil,
+                role: .participant)
+        }
+        return Membership(version: 0, members: members)
+    }
+}
+
+extension QuorumSimulation {
+    /// Replaces the servers by those of both lists; only those of the old one run.
+    func prepareRoll() {
+        let roll = ListRoll(&random)
+        self.roll = roll
+        schedule = FaultSchedule(ListRoll.faultKinds, random: random.fork(), limits: options.limits)
+        servers = roll.members.map { member in
+            let isOld = roll.old.isVoter(member.id)
+            let server = SimulatedPeer(member: member, disk: isOld ? .begun : ToyDisk())
+            (server.list, server.isSwitchedOff) = (roll.old, !isOld)
+            return server
+        }
+    }
+
+    /// Performs the operator's steps, while clients write.
+    func rollOut() {
+        guard let roll else { return }
+        trace { "the list changes from \(roll.old.voters) to \(roll.new.voters)" }
+        wait(for: "the first leader") { insiders.allSatisfy(\.isServing) && !acknowledged.isEmpty }
+        for step in roll.steps where failure == nil {
+            run(until: now + random.number(0...400_000))
+            wait(for: "a crashed server") { insiders.allSatisfy { $0.peer != nil } }
+            trace { "the operator's step: \(step)" }
+            switch step {
+            case .restart(let host):
+                switchOff(host)
+                run(until: now + random.number(1000...1_500_000))
+                (servers[host].list, servers[host].isSwitchedOff) = (roll.new, false)
+                start(host)
+                schedulePending()
+                guard roll.isPatient, canServe else { continue }
+                wait(for: "server \(host + 1)") { servers[host].isServing }
+                count("restarted server served")
+            case .remove(let host): switchOff(host)
+            case .keepSurvivors: keepSurvivors(roll)
+            }
+        }
+        self.roll?.isOver = true
+    }
+
+    /// Whether the running servers with data are a majority of each list that one of them has.
+    private var canServe: Bool {
+        let filled = Set(insiders.filter { $0.disk.currentEpoch > .zero }.map(\.member.id))
+        return insiders.filter { filled.contains($0.member.id) }.allSatisfy {
+            $0.list?.isMajority(filled) == true
+        }
+    }
+
+    private func keepSurvivors(_ roll: ListRoll) {
+        self.roll?.pausesWrites = true
+        wait(for: "equal trees") {
+            insiders.allSatisfy { server in
+                server.isServing && server.tree == insiders[0].tree
+                    && server.peer?.status.lastLogged == server.peer?.status.lastCommitted
+            }
+        }
+        for host in servers.indices where !roll.new.isVoter(servers[host].member.id) {
+            switchOff(host)
+        }
+        self.roll?.pausesWrites = false
+    }
+
+    private func switchOff(_ host: Int) {
+        servers[host].isSwitchedOff = true
+        crash(host)
+        schedulePending()
+    }
+
+    /// Checks S26: waits for a condition, at first with faults and then without.
+    private func wait(for what: String, until isDone: () -> Bool) {
+        let (faultsEnd, end) = (now + 3_000_000, now + 3_000_000 + options.calmTime)
+        while failure == nil, !isDone() {
+            if now >= end { return fail("S26: the roll waits in vain for \(what): \(summary)") }
+            if now >= faultsEnd, !isCalm { heal() }
+            run(until: now + (isCalm ? 500_000 : 20_000))
+            if isCalm { relieve() }
+        }
+    }
+
+    /// Whether a fault may crash the leader now.
+    ///
+    /// Servers keep other lists only in memory, so a roll has no two servers down at once.
+    var mayCrashLeader: Bool {
+        roll == nil || servers.allSatisfy(\.isServing)
+    }
+}
