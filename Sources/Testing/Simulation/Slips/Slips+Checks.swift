@@ -15,12 +15,12 @@ extension Slips {
         guard replica.isServing else { return }
         if case .leading = replica.currentRole {
             if hasRejected(server) {
-                ensemble.fail("S27: server \(server.id) leads with a history that it has rejected")
+                ensemble.fail("S28: server \(server.id) leads with a history that it has rejected")
             }
             // Without marks, a learner logs the other history before the digests show it.
             guard hasMarks, !hasRunAlone else { return }
         }
-        if !isKnown { ensemble.fail("S26: server \(server.id) serves a mixture of two histories") }
+        if !isKnown { ensemble.fail("S27: server \(server.id) serves a mixture of two histories") }
     }
 
     func hasRejected(_ server: SimulatedServer) -> Bool {

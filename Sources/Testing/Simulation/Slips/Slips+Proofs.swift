@@ -77,7 +77,7 @@ extension Slips {
             (try? DataFile.list(.snapshot, in: $0.snapshots, of: first.fileSystem))?.isEmpty
                 == false
         }
-        if count > allowed { ensemble.fail("S28: server 1 keeps \(count) copies of its history") }
+        if count > allowed { ensemble.fail("S29: server 1 keeps \(count) copies of its history") }
     }
 
     /// Server 1 runs standalone for a while, and so do its zxids; the others go on in the same epoch.
