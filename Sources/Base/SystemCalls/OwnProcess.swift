@@ -11,6 +11,17 @@ import CReaper
     import Musl
 #endif
 
+/// The arguments of this process.
+package enum ProcessArguments {
+    /// Whether all are UTF-8; `CommandLine.arguments` replaces other bytes without an error.
+    package static var areText: Bool {
+        (0..<Int(CommandLine.argc)).allSatisfy { index in
+            guard let word = unsafe CommandLine.unsafeArgv[index] else { return true }
+            return unsafe String(validatingCString: word) != nil
+        }
+    }
+}
+
 /// The environment of this process.
 package enum ProcessEnvironment {
     /// The value of a variable; nil if it is not set.

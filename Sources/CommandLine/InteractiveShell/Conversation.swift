@@ -6,8 +6,10 @@ protocol LineInput: Sendable {
     var isTerminal: Bool { get }
     /// Waits for a line, after a prompt if a user types.
     ///
-    /// Returns nil at the end of the input.
-    func nextLine(prompt: String, history: [String], completing: Completer) async -> String?
+    /// Returns nil at the end of the input, and throws if the input is no script.
+    func nextLine(
+        prompt: String, history: [String], completing: Completer
+    ) async throws(CommandFailure) -> String?
     /// Returns a console that does not write into a line that the user types.
     func console(over console: any Console) -> any Console
 }
@@ -36,14 +38,19 @@ struct Conversation {
         }
         var failed: Int32 = 0
         while !shell.isDone {
-            let completer = Completer(session: shell.session)
-            guard
-                let line = await input.nextLine(
-                    prompt: prompt, history: shell.history, completing: completer)
-            else { break }
-            let words = commandLineWords(line)
-            guard !words.isEmpty else { continue }
-            let code = await run(line, words)
+            let code: Int32
+            do throws(CommandFailure) {
+                let completer = Completer(session: shell.session)
+                guard
+                    let line = try await input.nextLine(
+                        prompt: prompt, history: shell.history, completing: completer)
+                else { break }
+                guard let result = try await run(line) else { continue }
+                code = result
+            } catch {
+                shell.console.message(error.message + " The rest of the input was not run.")
+                return error.exitCode
+            }
             if !shell.isDone { shell.lastExitCode = code }
             if code != 0 { failed = code }
         }
@@ -65,7 +72,17 @@ struct Conversation {
         "[zk: \(shell.servers)(\(shell.sessionState.promptName)) \(shell.lineNumber)] "
     }
 
-    private func run(_ line: String, _ words: [String]) async -> Int32 {
+    /// Runs a line, and returns its exit code; nil if it has no command.
+    private func run(_ line: String) async throws(CommandFailure) -> Int32? {
+        let words: [String]
+        do throws(QuoteMistake) { words = try commandLineWords(line) } catch {
+            // The next lines of a script may be the rest of the quoted data.
+            if case .notClosed = error, !input.isTerminal { throw error.failure }
+            shell.remember(line)
+            shell.console.message(error.failure.message)
+            return error.failure.exitCode
+        }
+        guard !words.isEmpty else { return nil }
         shell.remember(line)
         do throws(CommandFailure) {
             try await CommandTable.run(words, in: shell)

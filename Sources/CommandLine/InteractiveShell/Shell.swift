@@ -1,6 +1,7 @@
 import AviaryClient
 import AviaryRecords
 package import ServerProbes
+import SystemCalls
 
 /// The ZooKeeper shell: it runs one command, or commands that a user types.
 package enum Shell {
@@ -20,7 +21,13 @@ package enum Shell {
     package static func run(
         arguments: [String], version: String, security: ClientSecurity = .ofEnvironment
     ) async -> Int32 {
-        await run(
+        guard ProcessArguments.areText else {
+            StandardConsole().message(
+                "An argument is not text in UTF-8, so nothing was run. To store other bytes, use "
+                    + "'aviary tree import'.")
+            return 64
+        }
+        return await run(
             arguments: arguments, version: version, console: StandardConsole(),
             input: StandardInput(),
             findTLS: { servers in

@@ -72,12 +72,12 @@ import Testing
         ("create '/a b' \"it's\"", ["create", "/a b", "it's"]),
         ("create /a \"\"", ["create", "/a", ""]),
         ("create /a say\"hi\"", ["create", "/a", "say\"hi\""]),
-        ("create /a 'open end", ["create", "/a", "open end"]),
-        ("# a comment", []),
+        ("set /a '{\"size\":1}'\t'\u{301}'", ["set", "/a", "{\"size\":1}", "\u{301}"]),
+        (" # a 'comment", []),
         ("", []),
     ])
-    func `a line is split into words`(_ line: String, _ words: [String]) {
-        #expect(commandLineWords(line) == words)
+    func `a line is split into words`(_ line: String, _ words: [String]) throws {
+        #expect(try commandLineWords(line) == words)
     }
 
     @Test func `options can be combined and placed anywhere`() throws {

@@ -299,11 +299,23 @@ def test_commands_of_zookeeper_3_4_print_the_same_text(server):
     assert cli(server.address, "ls", "/") == (0, "[zookeeper]\n", "")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_a_script_is_read_in_the_encoding_of_the_editor(server, encoding):
-    script = "create /from-a-script données\r\nget /from-a-script\r\n".encode(encoding)
+def test_a_script_of_a_windows_editor_is_read(server):
+    script = "create /from-a-script données\r\nget /from-a-script\r\n".encode("utf-8-sig")
     ran = subprocess.run([places.aviary_binary(), "cli", "-server", server.address], input=script, capture_output=True, timeout=60)
     assert "données" in ran.stdout.decode() and b"not found" not in ran.stderr, ran
+
+
+def test_input_that_is_too_long_or_no_text_changes_nothing(server):
+    shell = [places.aviary_binary(), "cli", "-server", server.address]
+    assert cli(server.address, "create", "/note", "kept")[0] == 0
+    for script, reason in [(b'set /note "' + b" " * 4_500_000 + b'deleteall /note "\n', b"longer than 4 MiB"),
+                           (b"set /note caf\xe9\n", b"not text in UTF-8"), ("delete /note\n".encode("utf-16"), b"not text in UTF-8")]:
+        ran = subprocess.run(shell, input=script, capture_output=True, timeout=60)
+        assert ran.returncode == 1 and reason in ran.stderr, ran.stderr
+    with open("/dev/zero", "rb") as endless:
+        assert subprocess.run(shell, stdin=endless, capture_output=True, timeout=60).returncode == 1
+    assert subprocess.run([*shell, "set", "/note", b"caf\xe9"], capture_output=True, timeout=60).returncode == 64
+    assert cli(server.address, "get", "/note")[1] == "kept\n"
 
 
 def test_cli_reports_an_unreachable_server_at_once():

@@ -14,7 +14,8 @@ struct RedoCommand: ShellCommand {
             throw CommandFailure("Command index out of range")
         }
         let line = shell.history[number - shell.historyStart]
-        let words = commandLineWords(line)
+        let words: [String]
+        do { words = try commandLineWords(line) } catch { throw error.failure }
         guard words.first != name else { throw CommandFailure("No redoing redos") }
         shell.replaceLastLine(by: line)
         try await CommandTable.run(words, in: shell)

@@ -88,7 +88,7 @@ final class TerminalInput: LineInput {
     private func nextByte() async -> UInt8? {
         let ready = state.withLockedValue { $0.unread.isEmpty ? nil : $0.unread.removeFirst() }
         if let ready { return ready }
-        guard var bytes = await readInput(), !bytes.isEmpty else { return nil }
+        guard var bytes = try? await readInput(), !bytes.isEmpty else { return nil }
         let first = bytes.removeFirst()
         let rest = bytes
         state.withLockedValue { $0.unread += rest }
@@ -111,11 +111,10 @@ private func show(_ text: String) {
 
 /// Reads bytes from stdin on a thread that may block.
 ///
-/// Returns nil at the end of the input.
-func readInput() async -> [UInt8]? {
-    try? await NIOThreadPool.singleton.runIfActive {
-        let bytes = try Descriptor.read(Descriptor.standardInput, count: 4096)
-        return bytes.isEmpty ? nil : bytes
+/// Returns no bytes at the end of the input.
+func readInput() async throws -> [UInt8] {
+    try await NIOThreadPool.singleton.runIfActive {
+        try Descriptor.read(Descriptor.standardInput, count: 4096)
     }
 }
 
