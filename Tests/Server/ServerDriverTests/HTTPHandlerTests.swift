@@ -82,6 +82,28 @@ struct HTTPHandlerTests {
         #expect(head.status == .payloadTooLarge && body == "the body may have at most 10 bytes\n")
     }
 
+    @Test(arguments: [("Content-Length", "100000000000", 0), ("Transfer-Encoding", "chunked", 11)])
+    func `a body that is too large is refused before its end`(
+        name: String, value: String, sentCount: Int
+    ) throws {
+        let channel = try Connection().channel
+        channel.connect(to: try SocketAddress(ipAddress: "127.0.0.1", port: 1), promise: nil)
+        let head = HTTPRequestHead(
+            version: .http1_1, method: .POST, uri: "/", headers: [name: value])
+        try channel.writeInbound(HTTPServerRequestPart.head(head))
+        for _ in 0..<sentCount {
+            try channel.writeInbound(HTTPServerRequestPart.body(ByteBuffer(string: "x")))
+        }
+        channel.embeddedEventLoop.run()
+        guard case .head(let answer)? = try channel.readOutbound(as: HTTPServerResponsePart.self)
+        else { return #expect(Bool(false), "no response") }
+        #expect(answer.status == .payloadTooLarge && answer.headers["Connection"] == ["close"])
+        // A client that still sends must be able to read the response.
+        #expect(channel.isActive)
+        channel.embeddedEventLoop.advanceTime(by: HTTPHandler.lingerTime)
+        #expect(!channel.isActive)
+    }
+
     @Test func `with too many connections, only health probes are answered`() throws {
         let connection = try Connection(isCrowded: true)
         #expect(try connection.ask(.GET, "/livez").head.status == .ok)

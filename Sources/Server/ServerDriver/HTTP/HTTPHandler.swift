@@ -11,6 +11,11 @@ final class HTTPHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
+    /// How long the rest of a refused body is read and dropped.
+    ///
+    /// Many clients read the response only after they have sent everything, and a close would reset them.
+    static let lingerTime = TimeAmount.seconds(10)
+
     private let responder: any HTTPResponder
     /// Whether there are so many connections that this one may only send health probes.
     private let isCrowded: Bool
@@ -22,7 +27,8 @@ final class HTTPHandler: ChannelInboundHandler {
     private var bodyBound: HTTPBodyBound? = HTTPBodyBound(sizeMax: 0)
     /// Whether the whole request arrived before the limit was known.
     private var hasEnded = false
-    private var isTooLarge = false
+    /// Closes the connection, after a body was refused before its end.
+    private var closing: Scheduled<Void>?
     /// Whether the client waits for the responder, and so is not idle.
     private var isAwaitingAnswer = false
 
@@ -32,6 +38,10 @@ final class HTTPHandler: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard closing == nil else {
+            if case .end = unwrapInboundIn(data) { context.close(promise: nil) }
+            return
+        }
         switch unwrapInboundIn(data) {
         case .head(let head):
             var request = HTTPRequest(head)
@@ -39,7 +49,6 @@ final class HTTPHandler: ChannelInboundHandler {
             request.ownAddress = context.localAddress?.rawBytes
             request.isSecure = isSecure
             request.certificate = certificate
-            isTooLarge = false
             self.head = head
             self.request = request
             // Requests from monitors have no body, so they need not wait for a limit.
@@ -49,9 +58,8 @@ final class HTTPHandler: ChannelInboundHandler {
             else { return bodyBound = HTTPBodyBound(sizeMax: 0) }
             waitForPermission(request, context)
         case .body(var part):
-            let size = (request?.body.readableBytes ?? 0) + part.readableBytes
-            if let bodyBound, size > bodyBound.sizeMax { isTooLarge = true }
-            if !isTooLarge { request?.body.writeBuffer(&part) }
+            request?.body.writeBuffer(&part)
+            refuseIfTooLarge(context)
         case .end:
             if bodyBound == nil { hasEnded = true } else { finish(context) }
         }
@@ -68,14 +76,30 @@ final class HTTPHandler: ChannelInboundHandler {
             responder.bodyBound(request)
         }.hop(to: context.eventLoop).whenComplete { result in
             let (this, context) = bound.value
-            let bodyBound = (try? result.get()) ?? HTTPBodyBound(sizeMax: 0)
-            this.bodyBound = bodyBound
-            if (this.request?.body.readableBytes ?? 0) > bodyBound.sizeMax {
-                this.isTooLarge = true
-            }
+            this.bodyBound = (try? result.get()) ?? HTTPBodyBound(sizeMax: 0)
+            let hasEnded = this.hasEnded
+            if !hasEnded { this.refuseIfTooLarge(context) }
             context.channel.setOption(.autoRead, value: true).whenFailure { _ in }
-            if this.hasEnded { this.finish(context) }
+            if hasEnded { this.finish(context) }
         }
+    }
+
+    /// Answers at once if the announced or the received bytes exceed the limit.
+    private func refuseIfTooLarge(_ context: ChannelHandlerContext) {
+        guard let bodyBound, let head, let size = request?.body.readableBytes else { return }
+        let announced = head.headers.first(name: "Content-Length").flatMap { UInt64($0) } ?? 0
+        guard size > bodyBound.sizeMax || announced > bodyBound.sizeMax else { return }
+        (self.request, self.head) = (nil, nil)
+        let channel = context.channel
+        closing = context.eventLoop.scheduleTask(in: HTTPHandler.lingerTime) {
+            channel.close(promise: nil)
+        }
+        write(bodyBound.answer, head, context)
+    }
+
+    func channelInactive(context: ChannelHandlerContext) {
+        closing?.cancel()
+        context.fireChannelInactive()
     }
 
     private func finish(_ context: ChannelHandlerContext) {
@@ -83,7 +107,7 @@ final class HTTPHandler: ChannelInboundHandler {
         self.request = nil
         self.head = nil
         let bound = bodyBound ?? HTTPBodyBound(sizeMax: 0)
-        if let answer = isTooLarge ? bound.answer : bound.refusal {
+        if let answer = request.body.readableBytes > bound.sizeMax ? bound.answer : bound.refusal {
             return write(answer, head, context)
         }
         if isCrowded, !HealthCheck.paths.contains(request.path) {
@@ -117,7 +141,7 @@ final class HTTPHandler: ChannelInboundHandler {
         let isLast = !request.isKeepAlive || response.rest != nil && request.version == .http1_0
         headers.add(
             name: "Date", value: CalendarDate.http(milliseconds: Clock.now().wallMilliseconds))
-        if isLast { headers.replaceOrAdd(name: "Connection", value: "close") }
+        if isLast || closing != nil { headers.replaceOrAdd(name: "Connection", value: "close") }
         let head = HTTPResponseHead(
             version: request.version, status: response.status, headers: headers)
         context.write(wrapOutboundOut(.head(head)), promise: nil)
@@ -126,7 +150,9 @@ final class HTTPHandler: ChannelInboundHandler {
                 context.write(wrapOutboundOut(.body(.byteBuffer(part))), promise: nil)
             }
         }
-        write(rest: request.method == .HEAD ? nil : response.rest, thenClose: isLast, context)
+        write(
+            rest: request.method == .HEAD ? nil : response.rest,
+            thenClose: isLast && closing == nil, context)
     }
 
     /// Ends a response, and asks for each slice only when the one before has left.
