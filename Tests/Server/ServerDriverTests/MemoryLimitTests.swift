@@ -35,6 +35,15 @@ struct MemoryLimitTests {
         #expect(read(["/proc/spl/kstat/zfs/arcstats": cache]).1?.used == 30_720 - 20_000)
     }
 
+    @Test func `in LXC the cache of ZFS is the host's, and frees nothing in the container`() {
+        let lxcfs = "90 80 0:41 /proc/meminfo /proc/meminfo rw,nosuid - fuse.lxcfs lxcfs rw"
+        let stats = "/proc/spl/kstat/zfs/arcstats"
+        let files = [stats: "c_min 4 2000\nsize 4 22000", "/proc/self/mountinfo": lxcfs]
+        #expect(read(files).1?.used == 30_720)
+        // A cache that is larger than the used memory is no part of it.
+        #expect(read([stats: "c_min 4 2000\nsize 4 900000"]).1?.used == 30_720)
+    }
+
     @Test func `a container of version 1 sees the limit of its parent`() {
         let files = [
             "slice/memory.limit_in_bytes": "9223372036854771712",

@@ -58,9 +58,20 @@ struct MemoryLimit: Equatable {
         let file = lines("/proc/meminfo")
         guard let all = number("MemTotal:", file), let free = number("MemAvailable:", file)
         else { return nil }
-        // ZFS gives its cache back down to a minimum, but the kernel counts all of it as used.
+        let used = max(0, all - free) << 10
+        return MemoryUse(
+            size: all << 10, used: used - Self.cacheOfZFS(in: used, lines), own: own << 10)
+    }
+
+    /// Returns the part of the used memory that ZFS would give back; the kernel counts all its cache as used.
+    private static func cacheOfZFS(in used: Int, _ lines: (String) -> [Substring]) -> Int {
         let zfs = lines("/proc/spl/kstat/zfs/arcstats")
-        let cache = max(0, (number("size ", zfs) ?? 0) - (number("c_min ", zfs) ?? 0))
-        return MemoryUse(size: all << 10, used: max(0, (all - free) << 10 - cache), own: own << 10)
+        let cache = (number("size ", in: zfs) ?? 0) - (number("c_min ", in: zfs) ?? 0)
+        guard cache > 0, cache <= used else { return 0 }
+        // In LXC the cache is the host's, while lxcfs mounts the container's own figures over the kernel's.
+        let isOfContainer = lines("/proc/self/mountinfo").contains {
+            $0.split(separator: " ").dropFirst(4).first == "/proc/meminfo"
+        }
+        return isOfContainer ? 0 : cache
     }
 }
