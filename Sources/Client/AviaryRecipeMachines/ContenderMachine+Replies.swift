@@ -46,6 +46,7 @@ extension ContenderMachine {
     ) {
         switch purpose {
         case .join: joined(reply, sentAt, &context)
+        case .explain: explained(reply, &context)
         case .makeFolder(let path): madeFolder(reply, path, &context)
         case .settle:
             if case .done = reply { trust = trusted(sentAt, context) }
@@ -94,11 +95,21 @@ extension ContenderMachine {
         case .failed(.noNode):
             if isLeaving { return remove(&context) }
             makeFolder(settings.folder, &context)
+        case .failed(.badArguments) where !isLeaving:
+            context.ask(.exists(settings.folder, watch: false), for: .explain)
         case .failed(let code):
             if isLeaving { return remove(&context) }
             end(.refused(code, settings.folder), &context)
         default: preconditionFailure("a create was answered with \(reply)")
         }
+    }
+
+    private mutating func explained(_ reply: RecipeReply, _ context: inout Context) {
+        guard !isLeaving else { return }
+        if case .existence(let stat?) = reply, SequenceCounter.next(of: stat) >= Int32.max {
+            return end(.counterUsedUp, &context)
+        }
+        end(.refused(.badArguments, settings.folder), &context)
     }
 
     private mutating func makeFolder(_ path: Path, _ context: inout Context) {

@@ -41,6 +41,8 @@ package struct ContenderMachine: RecipeMachine {
     package enum Purpose: Hashable, Sendable {
         case makeFolder(Path)
         case join
+        /// Reads the folder after a refused creation, because its counter may be the reason.
+        case explain
         /// Three steps after a creation without a reply: catch up, list, and read the znode found.
         case settle, search, identify(Path)
         case list

@@ -3,8 +3,9 @@ import AviaryRecords
 
 /// The counter by which a server numbers the children of a znode.
 ///
-/// It does not wrap around. After 2,147,483,647 children it gives that number again and again, or a
-/// negative one to requests that arrive together. Such numbers order nothing, and names repeat.
+/// It does not wrap around. After 2,147,483,647 children, Aviary refuses a sequential create. Apache
+/// ZooKeeper gives that number again and again, or a negative one to requests that arrive together.
+/// Such numbers order nothing, and names repeat.
 enum SequenceCounter {
     /// The number from which a queue takes no more items.
     ///

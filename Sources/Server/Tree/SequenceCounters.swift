@@ -1,14 +1,14 @@
 // Notices znodes whose sequence counter is near its end, while the tree changes or is loaded.
 //
 // The counter is the persisted cversion: the number of children ever created. It does not wrap around.
-// It stays at 2147483647, and all further sequential children get this number.
+// It stays at 2147483647, and the leader refuses further sequential children.
 
 package import AviaryRecords
 
 /// The znodes with a high counter.
 struct SequenceCounters {
-    /// The counter from which a znode is noticed; about a ninth of all numbers is left then.
-    static let high: Int32 = 1_900_000_000
+    /// The counter from which a znode is noticed; a quarter of all numbers is left then.
+    static let high: Int32 = 1_600_000_000
 
     var znodes: Set<ZnodeIndex> = []
     /// Whether a counter has become high, or has reached its end, since the owner last looked.

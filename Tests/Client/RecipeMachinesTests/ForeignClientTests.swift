@@ -27,6 +27,21 @@ func `a contender with a number from the end of the counter gives up`(_ number: 
     #expect(lock.take().suffix(2) == ["delete /a/\(own)", usedUp])
 }
 
+@Test(arguments: [Int32.max, Int32.max - 1])
+func `a contender that a server refuses learns whether the counter is the reason`(_ count: Int32) {
+    var lock = Conversation(
+        ContenderMachine(
+            ContenderMachine.Settings(
+                folder: "/a", marker: .mutex, id: "x", data: [], acl: ACL.open, limit: nil)))
+    lock.tell(.started)
+    lock.reply("create", .failed(.badArguments))
+    var stat = Stat.created(1)
+    (stat.cversion, stat.numChildren) = (count &* 2 &- 3, 3)
+    lock.reply("exists", .existence(stat))
+    let last = lock.take().last
+    #expect(count == .max ? last == usedUp : last?.contains("refused") == true)
+}
+
 @Test func `a queue takes no item near the end of its counter`() {
     func put(after count: Int32) -> String? {
         var stat = Stat.created(1)

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from kazoo.exceptions import BadArgumentsError
 from kazoo.security import make_digest_acl
 
 from conformance import zkwire
@@ -186,10 +187,12 @@ def test_trees_are_compared_with_those_of_apache_zookeeper(
 def test_a_sequence_counter_near_its_end_is_named(aviary: Aviary, kazoo: Any) -> None:
     start_with_trees(aviary, b"", b"", b"", counter=2**31 - 2)
     found = finding(aviary, "counter-ending")
-    assert found["severity"] == "warning" and found["text"].startswith("servers 1, 2, 3: /a has used over 1.9 billion")
+    assert found["severity"] == "warning" and found["text"].startswith("servers 1, 2, 3: /a has used over 1.6 billion")
     assert figures(servers(aviary)[1])["zk_counters_early_warnings"] == "1"
     client = kazoo(servers(aviary)[1])
     client.create("/a/n-", sequence=True)
+    with pytest.raises(BadArgumentsError):
+        client.create("/a/m-", sequence=True)
     assert finding(aviary, "counter-ended")["severity"] == "error"
     log = succeed(aviary, "logs", "1")
     assert log.count("/a has used over") == 1 and log.count("/a has used up") == 1

@@ -22,7 +22,11 @@ extension Preparation {
         guard var parent = pending.znode(parentPath, in: context.tree) else { throw .noNode }
         try require(.create, for: mode.isSequential ? nil : path, below: parent, context)
         let sequence = parent.stat.cversion
-        if mode.isSequential { path = path.appending(sequence: sequence) }
+        if mode.isSequential {
+            // The counter stays at its maximum, so every further child would get the same number.
+            guard sequence < .max else { throw .badArguments }
+            path = path.appending(sequence: sequence)
+        }
         guard path.isValid else { throw .badArguments }
         guard pending.znode(path, in: context.tree) == nil else { throw .nodeExists }
         if case .ephemeral = OwnerKind(parent.stat.ephemeralOwner) {

@@ -158,9 +158,9 @@ extension Replica {
 
     private static func counterText(_ isUsedUp: Bool) -> String {
         (isUsedUp
-            ? "has used up its sequence numbers: all"
-            : "has used over 1.9 billion of its 2.1 billion sequence numbers: after the last, all")
-            + " new sequential children get the same number, which breaks locks and queues"
+            ? "has used up its sequence numbers:"
+            : "has used over 1.6 billion of its 2.1 billion sequence numbers: after the last,")
+            + " each sequential create below it fails with BadArguments, which stops locks and queues"
     }
 
     /// Logs the counters that have become high, or have reached their end.
