@@ -98,9 +98,8 @@ final class PodManager {
     private func holds(_ duties: PodDuties) -> Bool {
         let now = context.thread.now
         let hasQuorum = hasHadLeader && now - (leaderlessSince ?? now) < PodManager.electionSeconds
-        if !duties.mayHold || !hasQuorum || !duties.cluster.isCurrent && hold == nil {
-            isReleased = true
-        }
+        // Without the API server, its last answer counts: an error does not say that all pods exit.
+        if !duties.mayHold || !hasQuorum { isReleased = true }
         let before = hold
         hold =
             isReleased

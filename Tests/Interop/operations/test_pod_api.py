@@ -1,9 +1,10 @@
-"""A pod does not flood an API server that is in trouble. The API server is a mock."""
+"""A pod neither floods an API server that is in trouble, nor gives up the quorum for it. The API server is a mock."""
 import http.server
 import json
 import os
 import ssl
 import subprocess
+import sys
 import threading
 import time
 
@@ -45,3 +46,13 @@ def test_a_pod_pauses_after_a_refusal(status, least, tmp_path):
                 pod.kill()
                 api.shutdown()
     assert min(pauses) >= least
+
+
+@pytest.mark.budget(120)
+def test_a_pod_holds_for_the_quorum_through_errors_and_empty_watches(tmp_path):
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=api", "-addext",
+                    "subjectAltName=IP:10.9.0.254", "-keyout", tmp_path / "api.key", "-out", tmp_path / "ca.crt"], check=True, capture_output=True)
+    # All pods end with the first process of the namespace. They are not its children, so they keep the rights of root.
+    ran = subprocess.run(["unshare", "-rnmpf", "--mount-proc", "--kill-child", "sh", "-c", '"$@"; exit', "sh", sys.executable,
+                          places.ROOT / "Tests/Interop/harness/kubernetes/holding.py", tmp_path, places.aviary_binary()], capture_output=True, text=True)
+    assert ran.returncode == 0, ran.stderr

@@ -31,26 +31,24 @@ final class ClusterWatch: Sendable {
     func followEnsemble() {
         repeating { [self] () async throws(LauncherError) in
             do throws(LauncherError) {
-                let exists = try await api.watch(
+                try await api.watch(
                     .statefulSets, selector: ClusterWatch.named(pod.set)
                 ) {
                     let set = StatefulSet($0, isDeleted: $1)
                     self.known.withLock { ($0.set, $0.isCurrent) = (set, true) }
                 }
-                if !exists { known.withLock { $0.set?.replicas = 0 } }
             } catch {
                 known.withLock { $0.isCurrent = false }
                 throw error
             }
         }
         repeating { [self] () async throws(LauncherError) in
-            let exists = try await api.watch(
+            try await api.watch(
                 .configMaps, selector: ClusterWatch.named(pod.recordName)
             ) {
                 let record = $1 ? nil : ClusterRecord($0)
                 self.known.withLock { $0.record = record }
             }
-            if !exists { known.withLock { $0.record = nil } }
         }
     }
 
@@ -69,7 +67,7 @@ final class ClusterWatch: Sendable {
     /// Begins to follow the ConfigMap of `PodSettings`, until the process ends.
     func followSettings() {
         repeating { [self] () async throws(LauncherError) in
-            _ = try await api.watch(
+            try await api.watch(
                 .configMaps, selector: ClusterWatch.named("\(pod.set)-settings")
             ) {
                 guard !$1 else { return }
@@ -84,7 +82,7 @@ final class ClusterWatch: Sendable {
         let selector = "labelSelector=kubernetes.io%2Fservice-name%3D\(pod.service)"
         repeating { [self] () async throws(LauncherError) in
             let seen = Mutex<Set<String>>([])
-            _ = try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
+            try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
                 let name = slice["metadata"]?["name"]?.string ?? ""
                 seen.withLock { _ = $0.insert(name) }
                 let all = self.slices.withLock { slices in
@@ -97,6 +95,7 @@ final class ClusterWatch: Sendable {
                 self.adopt(PodEndpoint.all(in: all, of: self.pod.set))
             }
             let names = seen.withLock { $0 }
+            guard !names.isEmpty else { return }
             slices.withLock { $0 = $0.filter { names.contains($0.key) } }
         }
     }

@@ -56,7 +56,11 @@ struct KubernetesAPI: Sendable {
     }
 
     func get(_ kind: Kind, _ name: String) async throws(LauncherError) -> JSONValue {
-        try await send("GET", kind, "/" + name) ?? .null
+        // Another answer would look like an empty object, which a pod would fill anew.
+        guard let object = try await send("GET", kind, "/" + name), object["metadata"] != nil else {
+            throw LauncherError("the API server's answer for \(kind.name)/\(name) is not an object")
+        }
+        return object
     }
 
     func create(_ kind: Kind, _ object: JSONValue) async throws(LauncherError) {
@@ -115,13 +119,13 @@ struct KubernetesAPI: Sendable {
 
     /// Reports the selected objects and then their changes, until the API server ends the watch.
     ///
-    /// - Returns: Whether there was an object.
+    /// Only an event tells of a deletion. An API server that restarts also ends a watch before its first one.
     func watch(
         _ kind: Kind, selector: String,
         _ receive: @escaping @Sendable (_ object: JSONValue, _ isDeleted: Bool) -> Void
-    ) async throws(LauncherError) -> Bool {
+    ) async throws(LauncherError) {
         let rest = Mutex<[UInt8]>([])
-        let seen = Mutex<(hasObject: Bool, error: String?)>((false, nil))
+        let failure = Mutex<String?>(nil)
         let query = "?watch=1&timeoutSeconds=\(KubernetesAPI.watchSeconds)&\(selector)"
         _ = try await send("GET", kind, query) { piece in
             // Each event is a line of JSON.
@@ -136,16 +140,15 @@ struct KubernetesAPI: Sendable {
                 else { continue }
                 if type == "ERROR" {
                     KubernetesAPI.rest(object["details"]?["retryAfterSeconds"]?.integer)
-                    seen.withLock { $0.error = object["message"]?.string ?? "no reason" }
+                    failure.withLock { $0 = object["message"]?.string ?? "no reason" }
                 } else if type != "BOOKMARK" {
-                    seen.withLock { $0.hasObject = true }
                     receive(object, type == "DELETED")
                 }
             }
         }
-        let (hasObject, error) = seen.withLock { $0 }
-        if let error { throw LauncherError("the API server has ended a watch: \(error)") }
-        return hasObject
+        if let reason = failure.withLock({ $0 }) {
+            throw LauncherError("the API server has ended a watch: \(reason)")
+        }
     }
 
     private static func rest(_ seconds: Int?) {
