@@ -103,6 +103,12 @@ package enum Mutant: String, CaseIterable, Sendable {
     case checksumsIgnored
     /// A failed sync of the log counts as successful.
     case failedSyncPassedOver
+    /// A start reads the log from the page cache, which keeps the bytes of a failed sync.
+    case pageCacheTrusted
+    /// A start does not sync the directories that the process before it has changed.
+    case unsyncedNamesTrusted
+    /// A directory that cannot be listed counts as empty.
+    case failedListingIsEmpty
     /// A snapshot is named after the last logged transaction, but contains only delivered ones.
     case snapshotNamedAhead
     /// A small file is written in place, so that a crash can leave half of it.

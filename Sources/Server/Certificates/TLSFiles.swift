@@ -129,11 +129,8 @@ enum TLSFiles {
                 password = FileText.decode(text)
                 while password.last?.isNewline ?? false { password.removeLast() }
             }
-            guard let bytes = try NamedFile.read(path, in: fileSystem, sizeMax: sizeMax + 1)
+            guard let bytes = try NamedFile.read(path, in: fileSystem, sizeMax: sizeMax)
             else { throw StorageError(.notFound, "does not exist", path: path) }
-            guard bytes.count <= sizeMax else {
-                throw StorageError(.refused, "is larger than \(sizeMax >> 20) MiB", path: path)
-            }
             return (path, bytes, password)
         } catch {
             throw TLSProblem("\(key)=\(path): \(error.message)")

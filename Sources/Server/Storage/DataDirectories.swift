@@ -28,8 +28,8 @@ package struct DataDirectories: Equatable, Sendable {
         return lock
     }
 
-    /// Makes missing directories, removes unfinished snapshots, and rejects files in the wrong
-    /// directory.
+    /// Makes missing directories, removes unfinished snapshots, makes the rest durable, and rejects
+    /// files in the wrong directory.
     ///
     /// Call this once, before anything else uses the directories. If `dataLogDir` was changed
     /// without moving the logs, a start would ignore them without a message, and lose acknowledged
@@ -39,6 +39,7 @@ package struct DataDirectories: Equatable, Sendable {
     ) throws(StorageError) {
         try make(in: fileSystem, isCreating: isCreating)
         try removeUnfinished(in: fileSystem)
+        try settle(in: fileSystem)
         guard snapshots != logs else { return }
         let strays =
             try DataFile.list(.snapshot, in: logs, of: fileSystem)

@@ -1,3 +1,4 @@
+import AviaryMutants
 package import AviaryRecords
 
 /// A log or a snapshot, identified by its name.
@@ -54,7 +55,10 @@ package struct DataFile: Equatable, Sendable {
         _ kind: Kind, in directory: String, of fileSystem: any FileSystem
     ) throws(StorageError) -> [DataFile] {
         var files: [DataFile] = []
-        for name in try fileSystem.list(directory) {
+        let names =
+            Mutant.failedListingIsEmpty.isOn
+            ? (try? fileSystem.list(directory)) ?? [] : try fileSystem.list(directory)
+        for name in names {
             if let file = DataFile(kind, named: name, in: directory) { files.append(file) }
         }
         return files.sorted { ($0.zxid, $0.name) < ($1.zxid, $1.name) }

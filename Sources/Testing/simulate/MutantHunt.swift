@@ -131,6 +131,7 @@ struct MutantHunt {
                 .waitingPingsIgnored, .appliedTailKept,
                 .proposedChangeNotOffered, .activationMissed, .outstandingAsHistory,
                 .snapshotZxidForgotten, .logUnsynced, .checksumsIgnored, .failedSyncPassedOver,
+                .pageCacheTrusted, .unsyncedNamesTrusted, .failedListingIsEmpty,
                 .snapshotNamedAhead, .filesWrittenInPlace, .failedPromisePassedOver,
                 .laterHistoryRefused, .leaderLeftEarly, .lastSeenIgnored, .movedSessionServed,
                 .readsOvertakeWrites, .missedChangesIgnored, .ephemeralsStay:

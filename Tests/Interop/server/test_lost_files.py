@@ -2,8 +2,10 @@
 from __future__ import annotations
 
 import json
+import os
 import pathlib
 import re
+import subprocess
 from collections.abc import Callable
 
 import pytest
@@ -133,3 +135,12 @@ def test_doctor_history_and_restore_name_a_lost_epoch(aviary: Callable[..., tupl
     assert aviary("up", "--detach")[0] == 0
     found = json.loads(aviary("doctor", "--json")[1])
     assert [each["code"] for each in found if str(data) in str(each) and "are missing" in str(each)] == ["files-damaged"], found
+
+
+def test_a_folder_that_cannot_be_listed_is_not_empty(make_server: MakeServer) -> None:
+    """Linux opens this folder of a process that has ended, and then fails in readdir."""
+    server = make_server()
+    with subprocess.Popen(["true"]) as ended:
+        os.waitid(os.P_PID, ended.pid, os.WEXITED | os.WNOWAIT)
+        (server.data / "version-2").symlink_to(f"/proc/{ended.pid}/net")
+        assert "version-2: cannot be listed (Invalid argument)" in refusal(server)

@@ -34,6 +34,11 @@ func `the simulator detects a deliberate bug in whole servers`(mutant: Mutant) {
     #expect(isNoticed(mutant) { EnsembleSimulation(seed: $0).run() })
 }
 
+@Test(arguments: [.pageCacheTrusted, .failedListingIsEmpty] as [Mutant])
+func `the simulator detects a start that overlooks an error of the disk`(mutant: Mutant) {
+    #expect(isNoticed(mutant) { EnsembleSimulation(seed: $0).run() })
+}
+
 @Test(arguments: [.cutEndDeleted, .otherTreeTakenSilently] as [Mutant])
 func `the simulator detects a server that loses the last copy`(mutant: Mutant) {
     #expect(isNoticed(mutant) { SimulationRun(.slips, seed: $0).report().failure })

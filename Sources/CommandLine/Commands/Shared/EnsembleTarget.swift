@@ -60,7 +60,7 @@ enum EnsembleTarget {
     }
 
     private static func isFile(_ path: String) -> Bool {
-        (try? NamedFile.read(path, sizeMax: 1)) != nil
+        do { return try NamedFile.read(path) != nil } catch { return error.code == .refused }
     }
 
     static func named(_ name: String?, by spec: String? = nil, in home: EnsembleHome) throws -> Self

@@ -95,7 +95,9 @@ enum SpecFile {
     private static func bytes(_ path: String) throws -> [UInt8] {
         let found: [UInt8]?
         do throws(StorageError) {
-            found = try NamedFile.read(path, sizeMax: sizeMax + 1)
+            found = try NamedFile.read(path, sizeMax: sizeMax)
+        } catch  where error.code == .refused {
+            throw LauncherError(.wrong, "\(path) \(error.message), the limit for a spec")
         } catch {
             throw LauncherError(
                 .wrong,
@@ -110,11 +112,6 @@ enum SpecFile {
                     ++ (isName ? "To name an ensemble: --ensemble \(path). " : "")
                     ++ "To start three servers without a file: \(run: .up). To see the format "
                     ++ "of a spec: \(run: .schema)")
-        }
-        guard found.count <= sizeMax else {
-            throw LauncherError(
-                .wrong,
-                "\(path) is larger than \(sizeMax >> 20) MiB, the limit for a spec")
         }
         return found
     }

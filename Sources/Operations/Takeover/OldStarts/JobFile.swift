@@ -94,8 +94,7 @@ enum JobFile: Equatable {
         case .file(let path, let form):
             guard
                 let bytes = try? AtomicFile.read(
-                    path, in: POSIXFileSystem(), sizeMax: JobFile.sizeMax),
-                bytes.count < JobFile.sizeMax
+                    path, in: POSIXFileSystem(), sizeMax: JobFile.sizeMax)
             else { return nil }
             let text = String(decoding: bytes, as: UTF8.self)
             var table = JobTable(text, form, port: port)

@@ -39,6 +39,9 @@ package final class MembershipFiles {
         self.current = membership
         self.fileSystem = fileSystem
         self.report = report
+        // The process before this one may have ended between a rename and its sync. A folder that
+        // cannot be synced has no such file: `committed` then writes into the data directory.
+        try? fileSystem.syncDirectory(AtomicFile.parent(of: path))
         if configuration.dynamicConfigFile == nil { backUp(text) }
     }
 

@@ -53,7 +53,8 @@ extension ServerFiles {
     /// Java reads zoo.cfg as ISO 8859-1: `zöo` in a UTF-8 file is the folder `zÃ¶o` there.
     mutating func findFormerFolders(in fileSystem: any FileSystem) -> [ConfigurationProblem] {
         func hasData(_ folder: String) -> Bool {
-            (try? fileSystem.exists(folder + "/version-2")) ?? false
+            // After an error the start fails at that folder, and begins no database in the other one.
+            (try? fileSystem.exists(folder + "/version-2")) ?? true
         }
         let folders: [(String, WritableKeyPath<ServerConfiguration, String>)] = [
             ("dataDir", \.dataDirectory), ("dataLogDir", \.logDirectory),

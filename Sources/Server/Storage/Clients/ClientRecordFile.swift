@@ -73,7 +73,7 @@ package struct ClientRecordFile: Sendable {
     /// Returns the last records of the connections that are open, and at most half a file of them.
     private func openConnections() throws(StorageError) -> String {
         // Before the first record of this server, no connection is open.
-        guard hasBegun || isCopy,
+        guard hasBegun || isCopy, try fileSystem.size(of: path) <= 4 * sizeMax,
             let bytes = try AtomicFile.read(path, in: fileSystem, sizeMax: 4 * sizeMax)
         else { return "" }
         var last: [Connection: ArraySlice<UInt8>] = [:]

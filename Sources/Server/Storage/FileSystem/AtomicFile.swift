@@ -28,17 +28,22 @@ package enum AtomicFile {
     }
 
     /// Returns the whole content; nil if there is no such file.
+    ///
+    /// - Throws: An error with the code `refused` if the file has more than `sizeMax` bytes.
     package static func read(
         _ path: String, in fileSystem: any FileSystem, sizeMax: Int = 1 << 20
     ) throws(StorageError) -> [UInt8]? {
         do throws(StorageError) {
-            return try fileSystem.open(path, .read).read(at: 0, count: sizeMax)
+            let bytes = try fileSystem.open(path, .read).read(at: 0, count: sizeMax + 1)
+            guard bytes.count <= sizeMax else { throw StorageError(path, exceeds: sizeMax) }
+            return bytes
         } catch  where error.code == .notFound {
             return nil
         }
     }
 
-    static func parent(of path: String) -> String {
+    /// Returns the directory of a path.
+    package static func parent(of path: String) -> String {
         guard let cut = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }
         return cut == path.utf8.startIndex ? "/" : String(path[..<cut])
     }

@@ -90,7 +90,7 @@ package protocol FileHandle: AnyObject, Sendable {
     func sync() throws(StorageError)
     /// Cuts or extends the file to `size` bytes.
     func truncate(to size: Int64) throws(StorageError)
-    /// Says that synced bytes will hardly be read, so that the system can use their memory.
+    /// Drops synced bytes from the page cache, so that the next read gets them from the disk.
     func forget(_ bytes: Range<Int64>)
 }
 

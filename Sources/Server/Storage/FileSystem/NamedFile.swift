@@ -14,22 +14,11 @@ package enum NamedFile {
             || KernelFile.isStream(path)
     }
 
-    /// Returns the whole content, and refuses more than 1 MiB; nil if there is no such file.
+    /// Returns the whole content; nil if there is no such file.
+    ///
+    /// - Throws: An error with the code `refused` if there are more than `sizeMax` bytes.
     package static func read(
-        _ path: String, in fileSystem: any FileSystem = POSIXFileSystem()
-    ) throws(StorageError) -> [UInt8]? {
-        let sizeMax = 1 << 20
-        guard let bytes = try read(path, in: fileSystem, sizeMax: sizeMax + 1) else { return nil }
-        guard bytes.count <= sizeMax else {
-            throw StorageError(
-                .refused, "is larger than 1 MiB", path: path, advice: "check the path")
-        }
-        return bytes
-    }
-
-    /// Returns the content, or its first `sizeMax` bytes; nil if there is no such file.
-    package static func read(
-        _ path: String, in fileSystem: any FileSystem = POSIXFileSystem(), sizeMax: Int
+        _ path: String, in fileSystem: any FileSystem = POSIXFileSystem(), sizeMax: Int = 1 << 20
     ) throws(StorageError) -> [UInt8]? {
         guard fileSystem is POSIXFileSystem, path == "-" || KernelFile.isStream(path) else {
             return try AtomicFile.read(path, in: fileSystem, sizeMax: sizeMax)
@@ -40,7 +29,10 @@ package enum NamedFile {
             if streams[path] == nil {
                 streams[path] = try KernelFile.stream(name, atLeast: streamSizeMax)
             }
-            return streams[path].map { Array($0.prefix(sizeMax)) }
+            guard streams[path]?.count ?? 0 <= sizeMax else {
+                throw StorageError(path, exceeds: sizeMax)
+            }
+            return streams[path]
         }
     }
 }

@@ -18,8 +18,15 @@ package final class POSIXFileSystem: FileSystem {
         }
         defer { _ = unsafe closedir(stream) }
         var names: [String] = []
-        // The entry is valid until the next call, and its name ends with a zero byte.
-        while let entry = unsafe readdir(stream) {
+        while true {
+            // Only `errno` tells an error from the end of the directory.
+            errno = 0
+            guard let entry = unsafe readdir(stream) else {
+                let code = errno
+                if code == 0 { return names.sorted() }
+                throw StorageError(errno: code, "cannot be listed", path: directory)
+            }
+            // The entry is valid until the next call, and its name ends with a zero byte.
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
                 let capacity = MemoryLayout.size(ofValue: unsafe pointer.pointee)
                 return unsafe pointer.withMemoryRebound(to: CChar.self, capacity: capacity) {
@@ -28,7 +35,6 @@ package final class POSIXFileSystem: FileSystem {
             }
             if name != ".", name != ".." { names.append(name) }
         }
-        return names.sorted()
     }
 
     /// Returns whether the file or directory exists.

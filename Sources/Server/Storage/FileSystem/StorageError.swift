@@ -52,6 +52,15 @@ package struct StorageError: Error, Equatable, Sendable {
         self.advice = advice ?? code.advice
     }
 
+    /// Makes the error for a file that has more bytes than its reader takes.
+    package init(_ path: String, exceeds sizeMax: Int) {
+        let unit = [(1 << 20, "MiB"), (1 << 10, "KiB")].first { sizeMax.isMultiple(of: $0.0) }
+        let limit = unit.map { "\(sizeMax / $0.0) \($0.1)" } ?? "\(sizeMax) bytes"
+        self.init(
+            .refused, "is larger than \(limit)", path: path,
+            advice: "check that it is the right file")
+    }
+
     /// Makes an error about a history of which whole files are gone.
     init(lacking message: String, path: String, advice: String) {
         self.init(.refused, message, path: path, advice: advice)

@@ -13,9 +13,10 @@ internal import AviaryRecords
 extension IdentityCheck.Place {
     /// Examines a directory on this machine.
     ///
-    /// - Throws: An error if its file `identity` cannot be read.
+    /// - Throws: An error if the directory or its file `identity` cannot be read.
     package init(lookingAt path: String, in fileSystem: any FileSystem) throws(StorageError) {
-        let names = (try? fileSystem.list(path + "/version-2")) ?? []
+        let folder = path + "/version-2"
+        let names = try fileSystem.exists(folder) ? fileSystem.list(folder) : []
         let hasHistory = names.contains { $0.hasPrefix("snapshot.") || $0.hasPrefix("log.") }
         self.init(path: path, identity: nil, hasHistory: hasHistory)
         guard hasHistory else { return }

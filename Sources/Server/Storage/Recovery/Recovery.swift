@@ -11,6 +11,8 @@ package enum Recovery {
     private static let candidateCountMax = 100
 
     /// Reads the database of `directories` into `sink`.
+    ///
+    /// A server calls `DataDirectories.prepare` before, so that all that it reads is durable.
     package static func run(
         _ directories: DataDirectories, in fileSystem: any FileSystem,
         options: RecoveryOptions = RecoveryOptions(), into sink: inout some RecoverySink
@@ -59,10 +61,6 @@ package enum Recovery {
         if let empty, report.lastZxid != .none { try makeDatabase(directories, fileSystem, empty) }
         if check.missingEnd != nil { try list.keep(through: check.last) }
         if options.isNotingZxids, report.replayedCount > 0 || snapshot?.isMisnamed == false {
-            // After the end of a process, the last records may be only in the memory of the system.
-            if let log = try DataFile.list(.log, in: directories.logs, of: fileSystem).last {
-                try fileSystem.open(log.path, .read).sync()
-            }
             list.add(check.last)
         }
         // Remove the marker last. A crash before that must not make a new database look like a lost

@@ -10,7 +10,7 @@ extension CrashPoint {
         (
             .starting,
             [
-                (.backup, replacing), (.snapshot, [.remove]),
+                (.backup, replacing), (.snapshot, [.remove]), (.log, [.sync]),
                 (.other, [.makeDirectory, .syncDirectory]),
             ]
         ),

@@ -29,7 +29,7 @@ final class SimulatedFile {
     private var synced: [UInt8]?
     /// Changes whose sync failed.
     ///
-    /// The operating system has dropped them, so no later sync makes them durable.
+    /// Their pages stay in the cache as clean ones: reads show them, and no later sync writes them.
     private var forgotten: [Change] = []
 
     /// Creates an empty file.
@@ -92,6 +92,11 @@ final class SimulatedFile {
         synced = durableContent
         forgotten += pending.map(\.change)
         pending.removeAll()
+    }
+
+    /// Drops the clean pages from the cache, so that reads show what a failed sync has left on the disk.
+    func evict(_ random: inout SeededGenerator) {
+        if !forgotten.isEmpty, pending.isEmpty { crash(&random) }
     }
 
     /// Changes bytes on the disk itself, like a defect of the disk.

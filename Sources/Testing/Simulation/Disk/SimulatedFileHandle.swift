@@ -1,4 +1,5 @@
 import AviaryJute
+import AviaryRecords
 import Storage
 
 /// An open file of the simulated disk.
@@ -73,6 +74,12 @@ final class SimulatedFileHandle: FileHandle, @unchecked Sendable {
         }
         try fileSystem.changed(path, losesPower)
         file.sync()
+    }
+
+    func forget(_ bytes: Range<Int64>) {
+        guard bytes.lowerBound == 0, bytes.upperBound >= openFile.content.count else { return }
+        var random = SeededGenerator(seed: UInt64(fileSystem.changeCount))
+        openFile.evict(&random)
     }
 
     func truncate(to size: Int64) throws(StorageError) {

@@ -6,6 +6,12 @@ extension SimulatedFileSystem {
     /// Returns the names in a directory, sorted.
     package func list(_ directory: String) throws(StorageError) -> [String] {
         try checkPower(directory)
+        if let count = listingsUntilError {
+            listingsUntilError = count > 0 ? count - 1 : nil
+            guard count > 0 else {
+                throw StorageError(.inputOutput, "cannot be listed, as planned", path: directory)
+            }
+        }
         guard directories.contains(directory) else { throw Self.missing(directory) }
         return (Array(names.keys) + directories).filter {
             Self.parent(of: $0) == directory && $0 != "/"

@@ -42,6 +42,8 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     private var fault: (countdown: Int, fault: Fault)?
     /// The power fails at the next change of this kind.
     private var deadly: CrashPoint?
+    /// The number of listings that succeed before one fails; nil if none fails.
+    package var listingsUntilError: Int?
     private var isDown = false
     /// The current activity of the server that uses this disk.
     var activity: CrashPoint.Activity?
@@ -81,8 +83,9 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     /// `.other` stands for any kind of file.
     package func losePower(at point: CrashPoint) { deadly = point }
 
-    /// Cancels the faults that were planned by `fail`, `losePower` and `misdirectWrite`.
+    /// Cancels the faults that were planned, and have not happened yet.
     package func cancelFault() {
+        listingsUntilError = nil
         fault = nil
         deadly = nil
         misdirection = nil
@@ -286,6 +289,6 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
         }
     }
 
-    /// Whether one of the next changes may fail.
-    var mayFail: Bool { fault != nil || capacity != nil }
+    /// Whether one of the next operations may fail.
+    var mayFail: Bool { fault != nil || capacity != nil || listingsUntilError != nil }
 }

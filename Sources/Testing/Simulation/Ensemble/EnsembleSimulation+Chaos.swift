@@ -11,7 +11,7 @@ extension EnsembleSimulation {
         .fullDisk, .heal, .heal, .reset, .slowNetwork, .slowLink, .slowDisk, .pause, .snapshot,
         .purge, .clockJump,
         .brokenOff, .brokenOff, .strandedLeader, .latecomer, .flippedBits,
-        .misdirectedWrite,
+        .misdirectedWrite, .failedListing,
     ]
 
     /// Executes the part of the run that has faults.
@@ -69,6 +69,7 @@ extension EnsembleSimulation {
             server.fileSystem.fail(
                 after: random.number(0...20),
                 with: .error(random.chance(1, in: 2) ? .noSpace : .inputOutput))
+        case .failedListing: failListing(host, &random)
         case .fullDisk:
             count("full disk")
             server.mayEnd = true
@@ -105,6 +106,12 @@ extension EnsembleSimulation {
         case .lostFiles: loseFiles(host, &random)
         case .clockJump: server.clockError = random.number(-100_000...100_000)
         }
+    }
+
+    private func failListing(_ host: Int, _ random: inout SeededGenerator) {
+        if random.chance(1, in: 2) { crash(host) }
+        servers[host].mayEnd = true
+        servers[host].fileSystem.listingsUntilError = random.number(0...7)
     }
 
     private func freeze(_ host: Int, _ random: inout SeededGenerator) {

@@ -60,19 +60,29 @@ extension EnsembleSimulation {
                 return fail("server \(server.id) does not start: \(error)")
             }
             server.mayEnd = false
-            server.fileSystem.crash(seed: random.next())
+            endProcess(on: server.fileSystem, mayKeepPower: true)
             queue.schedule(.start(host: host), at: now + 100_000)
         }
     }
 
+    /// Cuts the power of a disk, or else leaves the page cache to the next process, as systemd does.
+    private func endProcess(on disk: SimulatedFileSystem, mayKeepPower: Bool) {
+        let seed = random.next()
+        guard mayKeepPower, !disk.isPowerless, seed % 4 > 0 else { return disk.crash(seed: seed) }
+        count("restart with page cache")
+        disk.cancelFault()
+    }
+
     /// Crashes a server, with a power failure of its disk.
-    func crash(_ host: Int) {
+    func crash(_ host: Int) { crash(host, hasEndedItself: false) }
+
+    private func crash(_ host: Int, hasEndedItself: Bool) {
         guard servers[host].replica != nil else { return }
         trace { "\(servers[host].id) crashes" }
         count("crash")
         servers[host].stop()
         echo.forget(host)
-        servers[host].fileSystem.crash(seed: random.next())
+        endProcess(on: servers[host].fileSystem, mayKeepPower: hasEndedItself)
         network.crash(host: host, silently: random.chance(1, in: 5), now: now)
         queue.schedule(.start(host: host), at: now + random.number(1000...1_500_000))
     }
@@ -324,7 +334,7 @@ extension EnsembleSimulation {
         // The power of the disk can fail at any change, which is not the fault of the server.
         let isOfDisk = code == StorageError.exitCode
         if server.fileSystem.isPowerless || isOfDisk && server.mayEnd {
-            crash(host)
+            crash(host, hasEndedItself: true)
         } else if isOfDisk && server.isDecaying {
             replaceDisk(host)
         } else {

@@ -12,6 +12,8 @@ package enum Fault: String, CaseIterable, Sendable {
     case powerLoss
     /// One change of a disk fails, because the disk is full or a sync fails.
     case failedWrite
+    /// One listing of a directory fails, often during a start.
+    case failedListing
     /// A disk is full until an operator frees space.
     case fullDisk
     /// The hosts are split into two groups that cannot reach each other, in one direction or in
