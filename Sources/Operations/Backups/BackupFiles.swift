@@ -150,7 +150,8 @@ package struct BackupFiles: Sendable {
     private func check(_ ensemble: ObservedEnsemble) throws {
         guard let identity = ensemble.identity else { return }
         let file = observer + "/ensemble"
-        guard let known = LauncherFile.firstLine(file) else {
+        guard let known = try LauncherFile.text(file)?.split(separator: "\n").first.map(String.init)
+        else {
             return try LauncherFile.write(identity + "\n", to: file)
         }
         if known == identity { return }

@@ -84,6 +84,8 @@ package struct BackupHandover {
         if let refusal { throw LauncherError(.misused, "\(refusal). Choose another folder") }
         let lock = try BackupFiles.lock(path)
         defer { withExtendedLifetime(lock) {} }
+        // An owner that cannot be read may be this ensemble.
+        _ = try LauncherFile.text("\(path)/\(BackupFolder.ensembleFile)")
         let place = try destination()
         // The observer's folder names the owner, so its move ends the handover.
         try fileSystem.makeDirectory(BackupParts(path: path).observer)

@@ -76,7 +76,8 @@ package struct BackupStream {
             return piece + TarHeader.padding(after: sending.size)
         }
         let name = SharedRecord.fileName
-        if log != nil, let new = try? AtomicFile.read("\(path)/\(name)", in: fileSystem),
+        if log != nil,
+            let new = try? AtomicFile.read("\(path)/\(name)", in: fileSystem, sizeMax: 64 << 20),
             new != record
         {
             record = new
@@ -132,14 +133,14 @@ package struct BackupStream {
 
     /// Returns the snapshots of a part; none before the part has begun.
     private func snapshots(_ part: Int) throws(StorageError) -> [DataFile] {
-        guard BackupFolder.since(place(part), in: fileSystem) != nil else { return [] }
+        guard try BackupFolder.since(place(part), in: fileSystem) != nil else { return [] }
         return try DataPlace(DataDirectories(data: place(part)), in: fileSystem).snapshots
     }
 
     private mutating func begin(
         _ part: Int, _ file: DataFile, _ now: Int64
     ) throws(StorageError) -> [UInt8] {
-        guard let since = BackupFolder.since(place(part), in: fileSystem) else { return [] }
+        guard let since = try BackupFolder.since(place(part), in: fileSystem) else { return [] }
         let handle = try fileSystem.open(file.path, .read)
         let size = try handle.size()
         let end = try completeUntil().map { Array("\(HistoryText.time($0))\n".utf8) }

@@ -45,6 +45,8 @@ package struct ZnodeOnDisk: Equatable, Sendable {
 
 /// Reads znodes from the files of a folder.
 package struct TreeFolder: Sendable {
+    private static let aclBytesMax = 1 << 20
+
     /// The path of the folder.
     package let path: String
     /// The most bytes of data that the servers accept in a znode.
@@ -147,7 +149,10 @@ package struct TreeFolder: Sendable {
     }
 
     private func acl(of place: String) throws -> [ACL] {
-        let bytes = try fileSystem.open(place, .read).read(at: 0, count: 1 << 20)
+        let bytes = try fileSystem.open(place, .read).read(at: 0, count: TreeFolder.aclBytesMax + 1)
+        guard bytes.count <= TreeFolder.aclBytesMax else {
+            throw LauncherError(.wrong, "\(place) is larger than 1 MiB, the limit for an ACL")
+        }
         do throws(ACLFile.Mistake) {
             return try ACLFile.parse(bytes)
         } catch {

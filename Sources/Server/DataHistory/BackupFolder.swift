@@ -86,8 +86,8 @@ package struct BackupFolder {
             parts.append(
                 Part(
                     number: number, path: place,
-                    since: BackupFolder.since(place, in: fileSystem),
-                    until: BackupFolder.until(place, in: fileSystem),
+                    since: try BackupFolder.since(place, in: fileSystem),
+                    until: try BackupFolder.until(place, in: fileSystem),
                     place: try DataPlace(DataDirectories(data: place), in: fileSystem)))
         }
         self.parts = parts
@@ -146,16 +146,20 @@ package struct BackupFolder {
     package static func sinceFile(of part: String) -> String { part + "/since" }
 
     /// Reads the beginning of a part; nil if it has none yet.
-    package static func since(_ part: String, in fileSystem: any FileSystem) -> Beginning? {
-        let bytes = (try? AtomicFile.read(sinceFile(of: part), in: fileSystem)) ?? nil
+    package static func since(
+        _ part: String, in fileSystem: any FileSystem
+    ) throws(StorageError) -> Beginning? {
+        let bytes = try AtomicFile.read(sinceFile(of: part), in: fileSystem)
         return bytes.flatMap { Beginning(String(decoding: $0, as: UTF8.self)) }
     }
 
     private static func untilFile(of part: String) -> String { part + "/until" }
 
     /// Reads up to when a part has everything; nil if that is not recorded.
-    package static func until(_ part: String, in fileSystem: any FileSystem) -> Int64? {
-        let bytes = (try? AtomicFile.read(untilFile(of: part), in: fileSystem)) ?? nil
+    package static func until(
+        _ part: String, in fileSystem: any FileSystem
+    ) throws(StorageError) -> Int64? {
+        let bytes = try AtomicFile.read(untilFile(of: part), in: fileSystem)
         guard let bytes, case .time(let time)? = Moment(String(decoding: bytes, as: UTF8.self))
         else { return nil }
         return time
@@ -166,7 +170,7 @@ package struct BackupFolder {
         _ part: String, at time: Int64, in fileSystem: any FileSystem
     ) throws(StorageError) {
         // Before its beginning, the part had nothing.
-        guard let since = since(part, in: fileSystem), since.time <= time else { return }
+        guard let since = try since(part, in: fileSystem), since.time <= time else { return }
         try AtomicFile.write(
             Array((HistoryText.time(time) + "\n").utf8), to: untilFile(of: part), in: fileSystem)
     }

@@ -225,6 +225,16 @@ func `a server that the others have brought up to date keeps that data`(isEmptie
     #expect(try !servers.names().contains("restoring"))
 }
 
+@Test func `a server whose epoch cannot be read does not lose its later data`() throws {
+    let servers = try restoreWithoutServer3()
+    defer { try? FileTree.remove(servers.home, in: servers.files) }
+    try servers.write("later", servers.home + "/3/version-2")
+    // Even root cannot read a folder as a file.
+    try servers.files.makeDirectory(servers.home + "/3/version-2/currentEpoch/inner")
+    #expect(throws: StorageError.self) { try servers.change(in: servers.files).complete() }
+    #expect(try servers.history("3/version-2") == "later")
+}
+
 @Test func `the mark of an earlier release names all servers, and blocks no start`() throws {
     let servers = try restoreWithoutServer3()
     defer { try? FileTree.remove(servers.home, in: servers.files) }

@@ -36,6 +36,23 @@ struct HandoverTests {
         #expect(handover == nil)
     }
 
+    @Test func `a backup stays in its place if its owner cannot be read`() throws {
+        try prepare(owner: nil)
+        // Even root cannot read a folder as a file.
+        try disk.fileSystem.makeDirectory("\(disk.path)/\(BackupFolder.ensembleFile)/inner")
+        let before = try names()
+        #expect(throws: StorageError.self) { try handover?.perform() }
+        #expect(try names() == before)
+    }
+
+    @Test func `a part whose beginning cannot be read is an error, and no part without one`() throws
+    {
+        try prepare(owner: "new")
+        let since = BackupFolder.sinceFile(of: BackupFolder.place(2, in: disk.path))
+        try disk.fileSystem.makeDirectory(since + "/inner")
+        #expect(throws: StorageError.self) { try BackupFolder(disk.path, in: disk.fileSystem) }
+    }
+
     @Test(arguments: [("old", "earlier-old"), (nil, "earlier-unnamed"), ("../x", "earlier-..-x")])
     func `the whole backup moves, and files of the user stay`(owner: String?, name: String) throws {
         try prepare(owner: owner)

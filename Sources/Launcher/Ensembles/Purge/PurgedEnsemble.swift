@@ -166,7 +166,13 @@ package struct PurgedEnsemble: Sendable {
     }
 
     /// Deletes the note and its folder, after all files have left.
-    func forget() throws { try FileTree.removeIfThere(path, of: POSIXFileSystem()) }
+    func forget() throws {
+        // `hasFolder` is also false after an error of the disk.
+        guard try !POSIXFileSystem().exists("\(path)/\(note.ensemble)") else {
+            throw LauncherError("\(path) still has the folder of \(folder.name), so it stays")
+        }
+        try FileTree.removeIfThere(path, of: POSIXFileSystem())
+    }
 
     /// Keeps a command with sudo from shutting the owner of the home out.
     private func giveToOwner(_ path: String) {

@@ -85,6 +85,7 @@ package struct EnsembleHome: Sendable {
             }
             return folder(name)
         }
+        try checkChoice()
         if let chosen = current ?? (all.count == 1 ? all.first : nil) { return folder(chosen) }
         guard !all.isEmpty else {
             try checkOthers(nil)
@@ -98,6 +99,23 @@ package struct EnsembleHome: Sendable {
             .misused,
             "there are several ensembles (\(all.joined(separator: ", "))). Add --ensemble "
                 ++ "NAME, or choose a default one: '\(run: .use, "NAME")'")
+    }
+
+    /// Throws if an error of the disk hides the default or an ensemble, so that another one would count.
+    private func checkChoice() throws(LauncherError) {
+        let names = (try? POSIXFileSystem().list(path)) ?? []
+        for name in names {
+            do throws(StorageError) {
+                _ = try folder(name).store.exists()
+                if name == ".current" { _ = try LauncherFile.text(currentPath) }
+            } catch {
+                // The files of another user are not meant.
+                if error.code == .permission { continue }
+                throw LauncherError(
+                    "\(error.path) \(error.message), so the default ensemble is not known. Add "
+                        + "--ensemble NAME")
+            }
+        }
     }
 
     /// Throws if the folder of all ensembles cannot be read: it may still contain ensembles.

@@ -102,15 +102,17 @@ package struct HistorySwitch {
         }
     }
 
-    /// Returns the epoch of the present or of the staged history; nil if it is unknown.
-    func epoch(staged: Bool = false) -> Epoch? {
+    /// Returns the epoch of the present or of the staged history; nil if it is missing or damaged.
+    func epoch(staged: Bool = false) throws(StorageError) -> Epoch? {
         let data = staged ? staging(directories[0]) : directories[0]
-        return (try? EpochFiles(DataDirectories(data: data), in: fileSystem).stored())?.current
+        do {
+            return try EpochFiles(DataDirectories(data: data), in: fileSystem).stored().current
+        } catch  where [.damaged, .refused].contains(error.code) { return nil }
     }
 
     /// Whether a former history is in the data directory under this name.
-    func hasPutAway(_ name: String) -> Bool {
-        (try? fileSystem.exists("\(directories[0])/\(name)")) ?? false
+    func hasPutAway(_ name: String) throws(StorageError) -> Bool {
+        try fileSystem.exists("\(directories[0])/\(name)")
     }
 
     private func staging(_ directory: String) -> String { "\(directory)/\(reason.rawValue)" }

@@ -138,9 +138,9 @@ struct RestoreSteps {
 
     /// Decides that all servers get the new history.
     func begin(keepingFormerAs name: String) throws {
-        let epoch = switches.first.flatMap { $0.epoch(staged: true) }
-        let mark = Mark(name, Set(switches.map(\.server)), epoch)
         do {
+            let epoch = try switches.first?.epoch(staged: true)
+            let mark = Mark(name, Set(switches.map(\.server)), epoch)
             try store.update { $0.restore = mark }
         } catch {
             // The mark may be there nevertheless. Then it needs the new history.
@@ -155,8 +155,8 @@ struct RestoreSteps {
     func complete() throws {
         guard var mark = try store.read().restore else { return }
         let left = switches.filter { mark.servers.contains($0.server) }
-        let epoch = epoch(of: mark)
-        let waiting = left.filter { !$0.hasJoined(epoch) }
+        let epoch = try epoch(of: mark)
+        let waiting = try left.filter { try !$0.hasJoined(epoch) }
         for each in waiting { try each.putAway(as: mark.formerName) }
         for each in waiting { try each.takeNew() }
         // Whatever happens to their data from now on, it is no part of this switch.
@@ -169,21 +169,21 @@ struct RestoreSteps {
     var waiting: [Int] {
         get throws {
             guard let mark = try store.read().restore else { return [] }
-            let epoch = epoch(of: mark)
+            let epoch = try epoch(of: mark)
             var found: [Int] = []
-            for each in switches
-            where mark.servers.contains(each.server) && !each.hasJoined(epoch) {
-                if try each.isWaiting { found.append(each.server) }
+            for each in switches where mark.servers.contains(each.server) {
+                if try !each.hasJoined(epoch), try each.isWaiting { found.append(each.server) }
             }
             return found
         }
     }
 
     /// Returns the epoch of the new history; nil if it is unknown.
-    private func epoch(of mark: Mark) -> Epoch? {
+    private func epoch(of mark: Mark) throws -> Epoch? {
         // An earlier release has not noted it, but the servers that have the new history tell it.
-        mark.epoch
-            ?? switches.filter { $0.hasPutAway(mark.formerName) }.compactMap { $0.epoch() }.min()
+        try mark.epoch
+            ?? switches.filter { try $0.hasPutAway(mark.formerName) }.compactMap { try $0.epoch() }
+            .min()
     }
 
     /// Ends a switch after all servers have the new history.
@@ -206,8 +206,8 @@ extension HistorySwitch {
     ///
     /// It may have got that from the others, with what came after it: its host came back and started it,
     /// with an empty disk or with its former data.
-    fileprivate func hasJoined(_ epoch: Epoch?) -> Bool {
-        guard let epoch, let own = self.epoch() else { return false }
+    fileprivate func hasJoined(_ epoch: Epoch?) throws -> Bool {
+        guard let epoch, let own = try self.epoch() else { return false }
         return own >= epoch
     }
 }

@@ -126,7 +126,8 @@ extension ManagedEnsemble {
 
     /// Whether a folder may have a log or a snapshot at any depth, also of a server that no spec names.
     private static func hasHistory(below path: String) -> Bool {
-        guard FileStatus(path, followingLink: false)?.kind == .directory else { return false }
+        guard let status = FileStatus(path, followingLink: false) else { return true }
+        guard status.kind == .directory else { return false }
         guard let names = try? POSIXFileSystem().list(path) else { return true }
         return names.contains {
             $0.hasPrefix("log.") || $0.hasPrefix("snapshot.") || hasHistory(below: "\(path)/\($0)")

@@ -41,7 +41,7 @@ extension EnsembleState {
     /// What the ensemble's spec file says now; nil if it cannot be read.
     var specInFile: EnsembleSpec? {
         guard let file = specFile, !NamedFile.isPassing(file),
-            let bytes = (try? AtomicFile.read(file, in: POSIXFileSystem())) ?? nil
+            let bytes = (try? AtomicFile.read(file, in: POSIXFileSystem(), sizeMax: 2 << 20)) ?? nil
         else { return nil }
         return SpecParser.parse(
             FileText.decode(bytes), file: file, defaultName: name, folders: SpecFolders(of: file)

@@ -33,6 +33,14 @@ struct RecordHost: Sendable {
     var answers: Bool { remote.problem == nil }
     var hasEnsemble: Bool { (try? remote.fileSystem.exists(home)) ?? false }
 
+    /// Whether it is certain that the host has no record; one that cannot be read may be the newest.
+    var lacksRecord: Bool {
+        let file = path(SealedRecord.fileName)
+        do { return try SealedRecord.text(in: file, of: remote.fileSystem) == nil } catch {
+            return false
+        }
+    }
+
     func path(_ name: String) -> String { "\(home)/record/\(name)" }
 
     func read() throws -> String? {

@@ -67,8 +67,9 @@ package struct SharedRecord {
         let seen = try hosts.map { host in
             let text = try host.read()
             let record = SealedRecord.open(text, with: key)
+            let isWritable = text != nil || host.hasEnsemble && host.lacksRecord
             return RecordPlanner.Host(
-                votes: host.votes, isWritable: record != nil || host.hasEnsemble, record: record,
+                votes: host.votes, isWritable: isWritable, record: record,
                 hasOtherKey: text != nil && record == nil)
         }
         if !hosts.isEmpty, seen.allSatisfy({ $0.record == nil && !$0.hasOtherKey }) {

@@ -46,12 +46,9 @@ package enum LauncherFile {
     package static func text(
         _ path: String, in fileSystem: any FileSystem = POSIXFileSystem()
     ) throws(StorageError) -> String? {
-        do throws(StorageError) {
-            let file = try fileSystem.open(path, .read)
-            // On another host, a longer file can replace this one between the two calls.
-            let count = try Int(min(file.size(), 64 << 20)) + 65536
-            return String(decoding: try file.read(at: 0, count: count), as: UTF8.self)
-        } catch  where error.code == .notFound { return nil }
+        try AtomicFile.read(path, in: fileSystem, sizeMax: 64 << 20).map {
+            String(decoding: $0, as: UTF8.self)
+        }
     }
 
     /// Returns the first line of a file on this machine; nil if there is no file, or if the line is

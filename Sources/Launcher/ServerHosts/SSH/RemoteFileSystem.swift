@@ -66,7 +66,14 @@ private final class RemoteFile: FileHandle {
         try remote.ask(["size", path]).words.first.flatMap { Int64($0) } ?? 0
     }
     func read(at offset: Int64, count: Int) throws(StorageError) -> [UInt8] {
-        try remote.ask(["read", path, String(offset), String(count)]).payload
+        var bytes: [UInt8] = []
+        // An answer has a limit, and fewer bytes would look like the end of the file.
+        while true {
+            let (start, left) = (offset + Int64(bytes.count), count - bytes.count)
+            let part = try remote.ask(["read", path, String(start), String(left)]).payload
+            bytes += part
+            if part.count < HostMessage.payloadSizeMax { return bytes }
+        }
     }
     func write(_ bytes: RawSpan, at offset: Int64) throws(StorageError) {
         _ = try remote.ask(["write", path, String(offset)], Array(copying: bytes))

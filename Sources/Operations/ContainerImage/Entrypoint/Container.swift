@@ -17,16 +17,12 @@ package enum Container {
 
     /// Returns the variables, host name and files of the container, with the arguments of this
     /// start.
-    static func situation(_ arguments: [String]) -> ContainerSituation {
-        let fileSystem = POSIXFileSystem()
+    static func situation(
+        _ arguments: [String], files: ContainerReader = ContainerReader()
+    ) -> ContainerSituation {
         var situation = ContainerSituation(
             variables: variables, arguments: arguments, hostName: OwnProcess.hostName,
-            read: { path in
-                if path.hasPrefix("/proc/") { return KernelFile.text(path) }
-                let bytes = (try? AtomicFile.read(path, in: fileSystem)) ?? nil
-                return bytes.map { FileText.decode($0) }
-            },
-            list: { try? fileSystem.list($0) })
+            read: { files.text($0) }, list: { files.names(in: $0) })
         situation.isContainer = isContainer
         return situation
     }
@@ -88,7 +84,8 @@ package enum Container {
     ) throws
         -> ContainerPlan
     {
-        var found = situation(arguments)
+        let files = ContainerReader()
+        var found = situation(arguments, files: files)
         found.variables.merge(more) { _, new in new }
         found.countHosts = { name in
             // A host can have an address of each family.
@@ -98,6 +95,7 @@ package enum Container {
         let plan = try ContainerPlanner.plan(found, subcommands: subcommands)
         guard let path = plan.startedConfiguration else { return plan }
         try requireContainer(found.variables)
+        try files.requireRead(configuration: path)
         var written: ContainerPlan
         if isFirst(), let user = ContainerRights.successor() {
             // Some network file systems deny root what they allow other users.

@@ -70,7 +70,8 @@ struct MeantBackup {
         guard hasZnodes(folder) else { return .empty }
         guard let found, let owner = owner(of: folder) else { return .usual }
         guard found.state.identities.contains(owner) else { return .foreign }
-        let since = BackupFolder.since(BackupFolder.place(1, in: folder), in: POSIXFileSystem())
+        let since = try? BackupFolder.since(
+            BackupFolder.place(1, in: folder), in: POSIXFileSystem())
         let isYoung = WallClock.milliseconds() - (since?.time ?? 0) < MeantBackup.youthMilliseconds
         // After a restore or a recovery, the ensemble is no longer the empty one.
         let isNew = isYoung && found.state.formerIdentities.isEmpty

@@ -173,8 +173,8 @@ struct ContainerTakeover {
                 "the container \(name) was started with --rm, so it could not come back after a "
                     + "failure. Use --switch COMMAND")
         }
-        let changes = try? engine.ask("GET", "/containers/\(old["Id"]?.string ?? name)/changes")
-        guard ContainerFiles.outlive(old, changes: changes ?? .null) else {
+        let changes = try engine.ask("GET", "/containers/\(old["Id"]?.string ?? name)/changes")
+        guard ContainerFiles.outlive(old, changes: changes) else {
             throw LauncherError(
                 "the container \(name) has no volume for its data, so that would be deleted with it. "
                     + "Use --switch COMMAND")
