@@ -30,7 +30,7 @@ struct SharedVolume {
         }
         defer { lock.release() }
         let credential = authentication.map(OperatorCredential.init) ?? .random()
-        if FileStatus(folder + "/credential") == nil {
+        if try LauncherFile.text(folder + "/credential") == nil {
             try LauncherFile.write(credential.authentication + "\n", to: folder + "/credential")
         }
         var variables = ["ZOO_CFG_DigestAuthenticationProvider_superDigest": credential.digest]

@@ -40,7 +40,9 @@ extension RunningServer {
 
     private func answer(_ names: ReloadFiles, _ host: ReplicaHost) {
         guard let text = try? ServerFiles.content(of: names.request, in: fileSystem) else { return }
-        let logins = try? ServerFiles.content(of: names.logins, in: fileSystem)
+        let logins: String?
+        // With the former logins, a removed password would stay valid. Without an answer, the server is restarted.
+        do { logins = try ServerFiles.content(of: names.logins, in: fileSystem) } catch { return }
         if let refusal = reload(text, logins: logins, host) {
             // A request that is gone without a refusal means success.
             guard note(refusal, in: names.refusal) else { return }
