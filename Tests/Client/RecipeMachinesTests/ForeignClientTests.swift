@@ -38,8 +38,8 @@ func `a contender that a server refuses learns whether the counter is the reason
     var stat = Stat.created(1)
     (stat.cversion, stat.numChildren) = (count &* 2 &- 3, 3)
     lock.reply("exists", .existence(stat))
-    let last = lock.take().last
-    #expect(count == .max ? last == usedUp : last?.contains("refused") == true)
+    let end = lock.take().first { $0.hasPrefix("ended") }
+    #expect(count == .max ? end == usedUp : end?.contains("refused") == true)
 }
 
 @Test func `a queue takes no item near the end of its counter`() {

@@ -143,4 +143,4 @@ def test_a_folder_that_cannot_be_listed_is_not_empty(make_server: MakeServer) ->
     with subprocess.Popen(["true"]) as ended:
         os.waitid(os.P_PID, ended.pid, os.WEXITED | os.WNOWAIT)
         (server.data / "version-2").symlink_to(f"/proc/{ended.pid}/net")
-        assert "version-2: cannot be listed (Invalid argument)" in refusal(server)
+        assert server.start().process.wait(60) == 3 and "version-2: cannot be listed (Invalid argument)" in server.log, server.log
