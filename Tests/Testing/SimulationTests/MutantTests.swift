@@ -34,7 +34,7 @@ func `the simulator detects a deliberate bug in whole servers`(mutant: Mutant) {
     #expect(isNoticed(mutant) { EnsembleSimulation(seed: $0).run() })
 }
 
-@Test(arguments: [.pageCacheTrusted, .failedListingIsEmpty] as [Mutant])
+@Test(arguments: [.pageCacheTrusted, .unsyncedNamesTrusted, .failedListingIsEmpty] as [Mutant])
 func `the simulator detects a start that overlooks an error of the disk`(mutant: Mutant) {
     #expect(isNoticed(mutant) { EnsembleSimulation(seed: $0).run() })
 }

@@ -44,6 +44,8 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     private var deadly: CrashPoint?
     /// The number of listings that succeed before one fails; nil if none fails.
     package var listingsUntilError: Int?
+    /// The next change of this kind fails.
+    var failingStep: CrashPoint.Step?
     private var isDown = false
     /// The current activity of the server that uses this disk.
     var activity: CrashPoint.Activity?
@@ -85,7 +87,7 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
 
     /// Cancels the faults that were planned, and have not happened yet.
     package func cancelFault() {
-        listingsUntilError = nil
+        (listingsUntilError, failingStep) = (nil, nil)
         fault = nil
         deadly = nil
         misdirection = nil
@@ -237,6 +239,10 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
         changeCount += 1
         digest.add(step.rawValue.utf8)
         digest.add(path.utf8)
+        if step == failingStep {
+            failingStep = nil
+            throw StorageError(.inputOutput, "failed as planned by the simulation", path: path)
+        }
         guard deadly != nil || fault != nil || notesChanges else { return false }
         let content = CrashPoint.Content(of: path)
         let point = CrashPoint(step, content, content == .former ? .settingAside : activity)
@@ -290,5 +296,7 @@ package final class SimulatedFileSystem: FileSystem, @unchecked Sendable {
     }
 
     /// Whether one of the next operations may fail.
-    var mayFail: Bool { fault != nil || capacity != nil || listingsUntilError != nil }
+    var mayFail: Bool {
+        fault != nil || capacity != nil || listingsUntilError != nil || failingStep != nil
+    }
 }

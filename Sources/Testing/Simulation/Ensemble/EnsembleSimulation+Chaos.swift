@@ -11,7 +11,7 @@ extension EnsembleSimulation {
         .fullDisk, .heal, .heal, .reset, .slowNetwork, .slowLink, .slowDisk, .pause, .snapshot,
         .purge, .clockJump,
         .brokenOff, .brokenOff, .strandedLeader, .latecomer, .flippedBits,
-        .misdirectedWrite, .failedListing,
+        .misdirectedWrite, .failedSync, .failedListing,
     ]
 
     /// Executes the part of the run that has faults.
@@ -69,6 +69,9 @@ extension EnsembleSimulation {
             server.fileSystem.fail(
                 after: random.number(0...20),
                 with: .error(random.chance(1, in: 2) ? .noSpace : .inputOutput))
+        case .failedSync:
+            server.mayEnd = true
+            server.fileSystem.failingStep = random.chance(1, in: 2) ? .sync : .syncDirectory
         case .failedListing: failListing(host, &random)
         case .fullDisk:
             count("full disk")

@@ -34,6 +34,9 @@ extension EnsembleSimulation {
                 server.fileSystem, server: server.id, durable: server.durable,
                 isNew: !server.hasLostData, preallocationMax: preallocationMax,
                 checker: slips == nil ? storageChecker : nil, isNotingZxids: losesFiles)
+            if let file = disk.checked.undurable {
+                return fail("S18: \(server.id) starts from \(file), which is not durable")
+            }
             disk.purgesItself = slips == nil
             server.membership = server.files.committed
             server.proposed = server.files.proposed

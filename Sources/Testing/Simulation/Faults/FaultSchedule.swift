@@ -12,6 +12,8 @@ package enum Fault: String, CaseIterable, Sendable {
     case powerLoss
     /// One change of a disk fails, because the disk is full or a sync fails.
     case failedWrite
+    /// The next sync of a file or of a directory fails.
+    case failedSync
     /// One listing of a directory fails, often during a start.
     case failedListing
     /// A disk is full until an operator frees space.

@@ -51,7 +51,7 @@ extension QuorumSimulation {
             servers[host].disk.purge()
         case .brokenOff: lastWord = CrashAfterPacket(&random)
         case .powerLoss, .failedWrite, .fullDisk, .clockJump, .strandedLeader, .cutOff, .latecomer,
-            .flippedBits, .misdirectedWrite, .lostFiles, .failedListing:
+            .flippedBits, .misdirectedWrite, .lostFiles, .failedSync, .failedListing:
             break
         }
     }
