@@ -138,6 +138,8 @@ extension QuorumSimulation {
             switch role {
             case .following, .observing:
                 packetChecker.serves(id, delivered: servers[host].tree.last, fail)
+            case .leading(let epoch) where servers[host].list?.voters == [id]:
+                packetChecker.leads(epoch, with: servers[host].tree.last)
             case .leading, .looking: break
             }
             servers[host].waiting = []

@@ -4,7 +4,7 @@ import Quorum
 
 // Runs in which an operator rolls out an edited member list, one restart after the other.
 //
-// The servers can always reach each other, but links, disks and processes can be slow.
+// Links, disks and processes can be slow. The only partition is that of `isolateHolders`.
 
 /// The operator's plan.
 struct ListRoll {
@@ -15,6 +15,10 @@ struct ListRoll {
         case remove(host: Int)
         /// Pauses the writes until all servers have them, and then stops all that the new list lacks.
         case keepSurvivors
+        /// Starts all new servers at once; they are slow to get the data.
+        case addAll
+        /// Ends all faults and restarts all servers at once, each with the list that it has.
+        case restartAll
     }
 
     static let faultKinds: [Fault] = [
@@ -40,12 +44,14 @@ struct ListRoll {
         let (before, after) = ListRoll.edits[random.below(ListRoll.edits.count)]
         (old, new) = (ListRoll.list(before), ListRoll.list(after))
         let kept = before.filter(after.contains)
-        let added = after.filter { !kept.contains($0) }.map { Step.restart(host: $0 - 1) }
+        var added = after.filter { !kept.contains($0) }.map { Step.restart(host: $0 - 1) }
         var removed = before.filter { !kept.contains($0) }.map { Step.remove(host: $0 - 1) }
         var restarts = kept.map { Step.restart(host: $0 - 1) }
+        if !added.isEmpty, random.chance(1, in: 2) { added = [.addAll] }
         let order = random.below(4)
         if order == 0 { restarts = ListRoll.shuffled(restarts, &random) }
         if order > 1 { restarts.reverse() }
+        if random.chance(1, in: 3) { restarts.insert(.restartAll, at: 1) }
         // New servers vote only once they have the data, so a majority of them must get it first.
         let needsAdded = kept.count <= after.count / 2
         isPatient = needsAdded || random.chance(2, in: 3)
@@ -99,7 +105,7 @@ extension QuorumSimulation {
     /// Performs the operator's steps, while clients write.
     func rollOut() {
         guard let roll else { return }
-        trace { "the list changes from \(roll.old.voters) to \(roll.new.voters)" }
+        trace { "the list changes from \(roll.old.voters) to \(roll.new.voters): \(roll.steps)" }
         wait(for: "the first leader") { insiders.allSatisfy(\.isServing) && !acknowledged.isEmpty }
         for step in roll.steps where failure == nil {
             run(until: now + random.number(0...400_000))
@@ -109,14 +115,19 @@ extension QuorumSimulation {
             case .restart(let host):
                 switchOff(host)
                 run(until: now + random.number(1000...1_500_000))
-                (servers[host].list, servers[host].isSwitchedOff) = (roll.new, false)
-                start(host)
-                schedulePending()
+                switchOn(host, with: roll.new)
                 guard roll.isPatient, canServe else { continue }
                 wait(for: "server \(host + 1)") { servers[host].isServing }
                 count("restarted server served")
             case .remove(let host): switchOff(host)
-            case .keepSurvivors: keepSurvivors(roll)
+            case .keepSurvivors:
+                withEqualTrees {
+                    for host in servers.indices where !roll.new.isVoter(servers[host].member.id) {
+                        switchOff(host)
+                    }
+                }
+            case .addAll: addAll(roll)
+            case .restartAll: restartAll(roll)
             }
         }
         self.roll?.isOver = true
@@ -130,18 +141,66 @@ extension QuorumSimulation {
         }
     }
 
-    private func keepSurvivors(_ roll: ListRoll) {
-        self.roll?.pausesWrites = true
+    private func addAll(_ roll: ListRoll) {
+        let added = servers.indices.filter { !roll.old.isVoter(servers[$0].member.id) }
+        for host in added { switchOn(host, with: roll.new) }
+        run(until: now + random.number(500...10_000))
+        for host in added { servers[host].stoppedUntil = now + 600_000 }
+        guard roll.isPatient, canServe else { return }
+        wait(for: "the new servers") { added.allSatisfy { servers[$0].isServing } }
+    }
+
+    /// No server remembers the last leader's list afterwards.
+    private func restartAll(_ roll: ListRoll) {
+        guard canServe else { return }
+        heal()
+        withEqualTrees {
+            let running = servers.indices.filter { !servers[$0].isSwitchedOff }
+            for host in running { switchOff(host) }
+            run(until: now + 2_500_000)
+            for host in running { switchOn(host, with: servers[host].list) }
+        }
+        wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
+        if roll.old.voters.allSatisfy(roll.new.isVoter) { isolateHolders(of: roll.old) }
+    }
+
+    /// Restarts the servers with this list behind a partition, so that they know of no other list.
+    ///
+    /// They elect as Apache ZooKeeper does, and only the other side can prevent a second leader.
+    private func isolateHolders(of list: Membership) {
+        let holders = servers.indices.filter {
+            servers[$0].list == list && !servers[$0].isSwitchedOff
+        }
+        for host in holders {
+            switchOff(host)
+            for other in servers.indices where !holders.contains(other) {
+                network.block(from: host, to: other)
+                network.block(from: other, to: host)
+            }
+        }
+        for host in holders { switchOn(host, with: list) }
+        run(until: now + 1_000_000)
+        heal()
+        wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
+    }
+
+    /// Pauses the writes, and acts when all servers have the same ones.
+    private func withEqualTrees(_ act: () -> Void) {
+        roll?.pausesWrites = true
         wait(for: "equal trees") {
             insiders.allSatisfy { server in
                 server.isServing && server.tree == insiders[0].tree
                     && server.peer?.status.lastLogged == server.peer?.status.lastCommitted
             }
         }
-        for host in servers.indices where !roll.new.isVoter(servers[host].member.id) {
-            switchOff(host)
-        }
-        self.roll?.pausesWrites = false
+        act()
+        roll?.pausesWrites = false
+    }
+
+    private func switchOn(_ host: Int, with list: Membership?) {
+        (servers[host].list, servers[host].isSwitchedOff) = (list, false)
+        start(host)
+        schedulePending()
     }
 
     private func switchOff(_ host: Int) {

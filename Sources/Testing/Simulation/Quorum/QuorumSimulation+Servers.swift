@@ -16,6 +16,8 @@ extension QuorumSimulation {
         settings.committedLogCountMax = 20
         settings.bootstrapPatience = 300
         settings.snapshotSizeFactor = 0
+        // The new servers of a roll must not found an ensemble of their own.
+        settings.mayBegin = roll == nil
         settings.leaderTimeout = [0, 100, 300][Int(seed % 3)]
         guardAgainstCopies(&settings, servers[host])
         var (tree, history) = servers[host].disk.recover(recentMax: 20)
