@@ -68,14 +68,14 @@ def main() -> None:
         try:
             shown = transcript.typed(dict(os.environ))
         finally:
-            aviary("down", "--purge")
+            aviary("down", "--purge", "--no-undo")
         aviary("up", "--detach")
         try:
             if "localhost:2181,localhost:2182,localhost:2183" not in shown:
                 sys.exit("pictures.py: another program has one of the ports 2181 to 2183. Stop it first")
             photograph()
         finally:
-            aviary("down", "--purge")
+            aviary("down", "--purge", "--no-undo")
     transcript.README.write_text(transcript.BLOCK.sub(lambda _: shown, transcript.README.read_text()))
 
 

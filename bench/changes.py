@@ -119,7 +119,7 @@ def planned(peers: Peers, options: argparse.Namespace) -> Figures:
                 aviary.do("roll")
                 yield Figure(f"{name}: connections dropped by a roll", "", {"aviary": [len(busy.take_dropped())]})
         finally:
-            aviary("down", "--purge")
+            aviary("down", "--purge", "--no-undo")
 
 
 def rolls(peers: Peers, options: argparse.Namespace) -> Figures:
@@ -129,7 +129,7 @@ def rolls(peers: Peers, options: argparse.Namespace) -> Figures:
         aviary.do("up", "--detach")
         means = [statistics.mean(disconnects_of_a_roll(aviary, 60)) for _ in range(options.rounds)]
     finally:
-        aviary("down", "--purge")
+        aviary("down", "--purge", "--no-undo")
     yield Figure("a roll: disconnects for each of 60 Curator clients", "", {"aviary": means})
     yield Figure("the same in the worst roll", "", {"aviary": [max(means)]})
 
@@ -143,7 +143,7 @@ def applications(peers: Peers, options: argparse.Namespace) -> Figures:
             aviary = Launcher(peers.place("aviary"))
             aviary.folder.mkdir()
             (aviary.folder / "orders.yaml").write_text(json.dumps({"servers": 3, "tls": "auto", "supervise": False, **more}))
-            stack.callback(aviary, "down", "--purge")
+            stack.callback(aviary, "down", "--purge", "--no-undo")
             aviary.do("up", aviary.folder / "orders.yaml", "--detach")
             targets.append((aviary.addresses(), [row["pid"] for row in aviary.ready()["servers"]], "--certificate",
                             closed.application(aviary.do, aviary.folder / "load")["certfile"]))

@@ -184,7 +184,7 @@ def up(peers: Peers, options: argparse.Namespace) -> Figures:
         begin = time.monotonic()
         aviary("up", "--detach")
         times.add("aviary", (time.monotonic() - begin) * 1000)
-        aviary("down", "--purge")
+        aviary("down", "--purge", "--no-undo")
     yield times
 
 

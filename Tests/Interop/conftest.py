@@ -174,7 +174,7 @@ def aviary(tmp_path, request):
         for log in sorted(home.glob("*/*/server.log")):
             print(f"--- {log}", *log.read_text(errors="replace").splitlines()[-25:], sep="\n")
     for name in sorted(each.name for each in home.iterdir() if each.is_dir()) if home.exists() else []:
-        run("down", "--purge", "--ensemble", name)
+        run("down", "--purge", "--no-undo", "--ensemble", name)
 
 
 @pytest.fixture

@@ -53,7 +53,7 @@ def test_an_entry_is_a_place(aviary, kazoo, tmp_path):  # noqa: F811
     assert (tmp_path / "data/4/myid").read_text() == "7\n" and list(tmp_path.glob("data/4/removed-4-*/version-2/log.*"))
     assert kazoo(address(five[3])).get("/kept")[0] == b"1"
     assert "change the id 6 in the spec to 9" in aviary("apply", spec(aviary, [*five, {"id": 6}]))[2]
-    aviary.do("down", "--purge", "-e", aviary.status()["ensemble"])
+    aviary.do("down", "--purge", "--no-undo", "-e", aviary.status()["ensemble"])
     assert not list(tmp_path.glob("data/[45]/**/log.*"))
 
 
@@ -258,7 +258,7 @@ def test_slow_dns_is_no_obstacle(machines, tmp_path):
         launch("apply", path)
         assert "4 serving, 1 more may fail" in launch("status")
     finally:
-        launch("down", "--purge")
+        launch("down", "--purge", "--no-undo")
         dns.stop()
         for number in machines.all:
             machines.restart_with(number)

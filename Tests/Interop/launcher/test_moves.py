@@ -86,7 +86,7 @@ def test_another_name_of_a_host_changes_only_the_address(machines: Hosts, aviary
         aviary.do("kill", aviary.leader())
         aviary.do("wait", "--for", "leader")
     finally:
-        aviary("down", "orders", "--purge")
+        aviary("down", "orders", "--purge", "--no-undo")
         for number in (1, 2, 3):
             machines.restart_with(number)
 

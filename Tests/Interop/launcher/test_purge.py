@@ -1,4 +1,4 @@
-"""A purge that does not name its ensemble can be undone, and the README's quick start reaches no other ensemble."""
+"""Every purge can be undone, and the README's quick start reaches no other ensemble."""
 import json
 import os
 import pathlib
@@ -25,7 +25,7 @@ def aviary(tmp_path: pathlib.Path) -> Iterator[Launcher]:
     launcher = Launcher(tmp_path)
     yield launcher
     for name in launcher.do("ls", "--names").split():
-        launcher("down", name, "--purge")
+        launcher("down", name, "--purge", "--no-undo")
     launcher.switch_off()
 
 
@@ -77,7 +77,7 @@ def test_an_undo_keeps_the_newer_ensemble(aviary: Launcher, spec: pathlib.Path, 
     assert set(kazoo(aviary.addresses()).get_children("/")) == {"new", "zookeeper"}
     aviary.do(*advice(third, "free the space now"))
     assert "no purged ensemble" in said(aviary, *advice(third, "bring everything back"), code=69)
-    assert json.loads(aviary.do("down", "orders", "--purge", "--json"))["kept"] is None
+    assert json.loads(aviary.do("down", "orders", "--purge", "--no-undo", "--json"))["kept"] is None
     assert not logs(aviary.folder)
 
 
@@ -107,9 +107,14 @@ def test_the_files_expire(words: str, aviary: Launcher, spec: pathlib.Path) -> N
     eventually(lambda: not any(each.exists() for each in folders), 90, "the deletion")
 
 
-def test_local_and_the_ensemble_of_a_test_are_deleted_at_once(aviary: Launcher) -> None:
+def test_only_the_flag_and_a_test_delete_at_once(aviary: Launcher) -> None:
     aviary.do("up", "--detach", "-n", 1, "--port", places.free_port())
-    assert aviary.do("down", "--purge") == "local is down, and its data is gone\n"
+    aviary.do("cli", "create", "/old")
+    for name in ([], ["local"], ["-e", "local"]):
+        aviary.do(*advice(said(aviary, "down", *name, "--purge"), "bring everything back"))
+        aviary.do("cli", "get", "/old")
+    assert "--no-undo needs --purge" in said(aviary, "down", "--no-undo", code=64)
+    assert aviary.do("down", "--purge", "--no-undo") == "local is down, and its data is gone\n" and not logs(aviary.folder)
     assert "its data is gone" in aviary.do("test", "-n", 1, "--", places.aviary_binary(), "down", "--purge")
 
 
@@ -136,7 +141,7 @@ def test_on_a_full_disk_the_purge_deletes_no_data(aviary: Launcher, spec: pathli
         else:
             refusal = said(aviary, "down", "--purge", code=1)
             assert (aviary.folder / "logs/version-2").exists() and "Nothing was deleted" in refusal
-            aviary.do(*refusal.rpartition("name it: aviary ")[2].split())
+            aviary.do(*refusal.rpartition("at once: aviary ")[2].split())
             assert not logs(aviary.folder)
     finally:
         subprocess.run(["umount", "-l", home])
@@ -195,6 +200,6 @@ def test_the_quick_start_runs_beside_an_ensemble_over_ssh(shop: pathlib.Path, ma
     (aviary.folder / ".build/release").mkdir(parents=True)
     (aviary.folder / ".build/release/aviary").symlink_to(places.aviary_binary())
     done = subprocess.run(["bash", "-ec", commands], cwd=aviary.folder, env=aviary.environment, text=True, capture_output=True, stdin=subprocess.DEVNULL)
-    assert done.returncode == 0 and "hello\n" in done.stdout and "local is down, and its data is gone" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0 and "hello\n" in done.stdout and "local is down, and purged" in done.stdout, done.stdout + done.stderr
     assert facts() == before and not events
     assert aviary.status()["ensemble"] == "orders"

@@ -22,7 +22,7 @@ def other(tmp_path: pathlib.Path) -> Iterator[Launcher]:
     (tmp_path / "other").mkdir()
     launcher = Launcher(tmp_path / "other")
     yield launcher
-    launcher("down", "--purge", "orders")
+    launcher("down", "--purge", "--no-undo", "orders")
 
 
 def spec_of(launcher: Launcher, backup: object, more: str = "") -> pathlib.Path:
@@ -66,7 +66,7 @@ def test_the_real_start_after_a_rehearsal_has_a_backup_and_keeps_the_older_one(a
     aviary.do("up", spec, "--detach")
     assert not errors(aviary)
     write(aviary, kazoo, "/rehearsal", backup)
-    aviary.do("down", "orders", "--purge")
+    aviary.do("down", "orders", "--purge", "--no-undo")
     assert f"moves to {backup}/earlier-orders." in " ".join(said(aviary, "check", spec).split())
     text = said(aviary, "up", spec, "--detach")
     write(aviary, kazoo, "/real", backup)
@@ -87,14 +87,14 @@ def test_a_new_machine_restores_the_old_data_and_not_the_empty_backup(
         other.do("up", spec_of(other, backup), "--detach")
         write(other, kazoo, path, backup)
         shutil.copy(other.folder / "home/orders/recovery-key", tmp_path / "key")
-        other.do("down", "orders", "--purge")
+        other.do("down", "orders", "--purge", "--no-undo")
     aviary.do("up", spec_of(aviary, backup), "--detach")
     eventually(lambda: aviary("backup", "--status", backup)[0] == 0, 60, "the backup of the empty ensemble")
     words: list = {"named": ["restore", backup], "moment": ["restore", "--to", "0s"]}.get(way, ["restore"])
     if way == "written":
         write(aviary, kazoo, "/early-client", backup)
     if way == "key":
-        aviary.do("down", "orders", "--purge")
+        aviary.do("down", "orders", "--purge", "--no-undo")
         words = advised(said(aviary, "attach", backup, "--key", tmp_path / "key").replace(" && ", "\n"), "restore")
     aviary.do("down")
     if way == "written":
@@ -152,7 +152,7 @@ def test_writes_that_the_command_has_not_stored_outlive_the_servers(aviary: Laun
     eventually(lambda: not first.exists())
     [second] = tmp_path.glob(".aviary-stream-*")
     write(aviary, kazoo, "/orders", second)
-    aviary.do("down", "orders", "--purge")
+    aviary.do("down", "orders", "--purge", "--no-undo")
     aviary.do("up", spec, "--detach")
     log = aviary.folder / "home/orders/backup.log"
     words = eventually(lambda: advised(log.read_text(), "restore"))

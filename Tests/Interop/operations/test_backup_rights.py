@@ -91,7 +91,7 @@ def test_the_recipe_of_the_guide(aviary: Launcher, store: Store, kazoo: Callable
         client.create(f"/large-{number}", large)
     client.create("/orders", b"42")
     client.stop()
-    aviary.do("down", "orders", "--purge")
+    aviary.do("down", "orders", "--purge", "--no-undo")
     subprocess.run(["bash", "-e", "-o", "pipefail", "-c", commands], cwd=tmp_path, env=aviary.environment, check=True)
     client = kazoo(aviary.addresses())
     assert (client.get("/orders")[0], client.get("/large-5")[0]) == (b"42", large)
@@ -137,7 +137,7 @@ def test_the_pod_of_the_chart(aviary: Launcher, store: Store, kazoo: Callable, t
     with backup_pod(aviary, store, "store:backups/zk") as pod:
         store.awaits("backups/zk", b"/orders")
         assert (pod / "backup/writable").exists() and "AccessDenied" not in (pod / "log").read_text()
-    aviary.do("down", "local", "--purge")
+    aviary.do("down", "local", "--purge", "--no-undo")
 
     # These are the calls of a pod with `restore.from`.
     listing = store("lsf", "--files-only", "-R", "--max-depth=2", "--format=sp", "--", "store:backups/zk").stdout.decode()

@@ -75,7 +75,7 @@ def test_a_full_disk_with_the_launchers_folder(aviary: Launcher, kazoo: Callable
             aviary.do("up", tmp_path / "orders.yaml", "--detach")
             cure(aviary, kazoo, tmp_path / "home")
         finally:
-            aviary("down", "orders", "--purge")
+            aviary("down", "orders", "--purge", "--no-undo")
 
 
 def test_folders_that_were_set_aside_are_named_and_stay(aviary: Launcher, tmp_path: pathlib.Path) -> None:
@@ -95,7 +95,7 @@ def test_folders_that_were_set_aside_are_named_and_stay(aviary: Launcher, tmp_pa
             (disk / "filler").unlink()
             assert "started" in aviary.do(*advised(err, "clean"))
         finally:
-            aviary("down", "orders", "--purge")
+            aviary("down", "orders", "--purge", "--no-undo")
 
 
 def test_a_full_disk_of_a_zoo_cfg(aviary: Launcher, kazoo: Callable, tmp_path: pathlib.Path) -> None:
@@ -136,7 +136,7 @@ def test_a_full_disk_of_the_docker_runtime(aviary: Launcher, module_engine: engi
             aviary.do("up", tmp_path / "spec.yaml", "--detach")
             cure(aviary, kazoo, tmp_path / "home")
         finally:
-            aviary("down", name, "--purge")
+            aviary("down", name, "--purge", "--no-undo")
 
 
 @pytest.mark.machine

@@ -37,7 +37,7 @@ START = """set -eE -o pipefail; trap 'echo "line $LINENO: exit status $?" >&2' E
 END = "END_OF_FILE_IN_PAGE"
 # What has happened before a reader opens a page, and what must hold afterwards. Each is one line.
 BEFORE = {"EMERGENCY": 'echo "{servers: 3, backup: $HOME/backup}" >orders.yaml; aviary up --detach; aviary cli create /orders 42; '
-                       "aviary backup ~/backup --once; aviary down --purge; "}
+                       "aviary backup ~/backup --once; aviary down --purge --no-undo; "}
 AFTER = {"EMERGENCY": 'test "$(aviary cli get /orders)" = 42'}
 
 

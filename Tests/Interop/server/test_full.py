@@ -173,7 +173,7 @@ def test_a_greedy_client_kills_no_server(groups, tmp_path, kazoo):
         assert groups.kills() == 0
     finally:
         is_over.set()
-        launcher("down", "--purge")
+        launcher("down", "--purge", "--no-undo")
 
 
 @contextlib.contextmanager

@@ -20,7 +20,7 @@ def aviary(tmp_path):
     launcher = Launcher(tmp_path)
     launcher.local = tmp_path / "home" / "local"
     yield launcher
-    launcher("down", "--purge", "--ensemble", "local")
+    launcher("down", "--purge", "--no-undo", "--ensemble", "local")
 
 
 def refused(zoo_cfg):
@@ -91,7 +91,7 @@ def test_a_server_refuses_the_data_of_another_ensemble(aviary):
     before = facts(data)["ensemble"]
     aviary.do("down")
     shutil.copytree(data, aviary.folder / "kept")
-    aviary.do("down", "--purge")
+    aviary.do("down", "--purge", "--no-undo")
     assert not list(data.iterdir()), "`down --purge` also deletes data outside the home folder"
     shutil.rmtree(data)
     (aviary.folder / "kept").rename(data)

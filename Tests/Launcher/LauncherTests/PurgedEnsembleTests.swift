@@ -56,19 +56,6 @@ private final class Site {
     func expire(at now: Int64) { PurgedEnsemble.expire(in: home, at: now) { _ in } }
 }
 
-@Test(
-    arguments: [
-        ("orders", nil, false, true), ("orders", "orders.yaml", false, true),
-        ("test", nil, false, true), ("orders", "orders", false, false),
-        ("local", nil, false, false),
-        ("test", nil, true, false),
-    ] as [(String, String?, Bool, Bool)])
-func `a purge keeps the files unless the name is typed, or is local or a test's`(
-    name: String, typed: String?, isOfTest: Bool, keeps: Bool
-) {
-    #expect(PurgedEnsemble.keepsFiles(of: name, typed: typed, isOfTest: isOfTest) == keeps)
-}
-
 @Test func `a purged ensemble is gone for commands, and comes back with its state`() throws {
     let site = Site()
     let before = try site.begin("old").state
@@ -132,7 +119,10 @@ func `a purge keeps the files unless the name is typed, or is local or a test's`
     let ensemble = try site.begin("old")
     try LauncherFile.write("", to: site.home + "/.purged")
     let error = #expect(throws: LauncherError.self) { try site.purge(ensemble) }
-    #expect(error?.message.remedies == [Remedy(.down, ["--ensemble", "orders", "--purge"])])
+    #expect(
+        error?.message.remedies == [
+            Remedy(.down, ["--ensemble", "orders", "--purge", "--no-undo"])
+        ])
     #expect(site.logs == ["old", "old"] && !site.folder.store.isGone)
 }
 

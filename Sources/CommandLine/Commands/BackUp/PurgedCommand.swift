@@ -21,9 +21,8 @@ struct PurgedCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "purged", abstract: "List, bring back or delete purged ensembles.",
         discussion: """
-            'aviary down --purge' keeps the files for \(PurgedEnsemble.days) days if it does not name \
-            its ensemble. If a newer ensemble has the same name, --undo stops that one, and keeps its \
-            files until you delete them.
+            'aviary down --purge' keeps the files for \(PurgedEnsemble.days) days. If a newer ensemble \
+            has the same name, --undo stops that one, and keeps its files until you delete them.
             """)
 
     @Argument(help: "The id that 'aviary down --purge' has printed. Default: list all.")

@@ -9,9 +9,9 @@ struct DownCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "down", abstract: "Stop an ensemble and keep its data.",
         discussion: """
-            --purge deletes its folder and all data in it, without a question unless you add --ask. If \
-            you do not type the name of the ensemble, 'aviary purged' can undo that for \
-            \(PurgedEnsemble.days) days, except for 'local' and in 'aviary test'.
+            --purge removes the ensemble with all its data, without a question unless you add --ask. \
+            The files are kept for \(PurgedEnsemble.days) days, and 'aviary purged' brings them back. \
+            With --no-undo, and in 'aviary test', they are deleted at once.
             """)
 
     @Argument(
@@ -21,11 +21,18 @@ struct DownCommand: ParsableCommand {
     @OptionGroup var ensemble: EnsembleOptions
     @OptionGroup var output: OutputOptions
 
-    @Flag(name: .long, help: "Delete the data, too.")
+    @Flag(name: .long, help: "Remove the ensemble and its data, too.")
     var purge = false
+
+    @Flag(name: .long, help: "With --purge: delete the files at once.")
+    var noUndo = false
 
     @Flag(name: .long, help: "With --purge: ask for the name of the ensemble first.")
     var ask = false
+
+    func validate() throws {
+        if noUndo, !purge { throw ValidationError("--no-undo needs --purge") }
+    }
 
     func run() throws {
         try Program.run {
@@ -38,9 +45,7 @@ struct DownCommand: ParsableCommand {
             }
             let own = found.folder.name
             if purge, ask { try confirm(own) }
-            let keeps = PurgedEnsemble.keepsFiles(
-                of: own, typed: ask ? own : name ?? ensemble.name,
-                isOfTest: TemporaryEnsemble.owns(found.folder))
+            let keeps = !noUndo && !TemporaryEnsemble.owns(found.folder)
             let files: Shutdown.Files = !purge ? .stay : keeps ? .setAside(expires: true) : .deleted
             report(try Shutdown(found, files: files), of: own)
         }
@@ -60,13 +65,12 @@ struct DownCommand: ParsableCommand {
         if !purge { Program.note("To start it again: \(run: .up, "--ensemble", name)") }
         for line in end.left + end.notes { Program.note(line) }
         guard let kept = end.kept else { return }
-        Program.note(
-            "You have not typed the name \(name), so its files " ++ kept.account(in: ensemble.place)
-        )
+        Program.note("Its files " ++ kept.account(in: ensemble.place))
     }
 
     private func confirm(_ name: String) throws {
-        Program.noteWithoutNewline("This deletes all data of \(name). To continue, type its name: ")
+        Program.noteWithoutNewline(
+            "This removes \(name) with its data. To continue, type its name: ")
         guard readLine() == name else {
             throw LauncherError("that is not the name \(name), so nothing was stopped or deleted")
         }

@@ -68,13 +68,6 @@ package struct PurgedEnsemble: Sendable {
     /// Whether the launcher's folder is here.
     var hasFolder: Bool { FileStatus("\(path)/\(note.ensemble)", followingLink: false) != nil }
 
-    /// Whether a purge keeps the files of an ensemble; `typed` is the word by which the operator chose it.
-    ///
-    /// The path of a spec is not the name: in another folder, it means another ensemble.
-    package static func keepsFiles(of name: String, typed: String?, isOfTest: Bool) -> Bool {
-        typed != name && name != "local" && !isOfTest
-    }
-
     /// Returns all in a home, the oldest first; it skips notes that it cannot read, so their files stay.
     package static func all(in home: String) -> [PurgedEnsemble] {
         ((try? POSIXFileSystem().list("\(home)/\(folderName)")) ?? [])
@@ -120,8 +113,8 @@ package struct PurgedEnsemble: Sendable {
             throw LauncherError(
                 cause.code,
                 cause.message.followed(
-                    by: "Nothing was deleted. To delete \(folder.name) at once, name it: "
-                        ++ "\(run: .down, "--ensemble", folder.name, "--purge")"))
+                    by: "Nothing was deleted. To delete \(folder.name) at once: "
+                        ++ "\(run: .down, "--ensemble", folder.name, "--purge", "--no-undo")"))
         }
     }
 

@@ -21,12 +21,19 @@ package struct EnsembleHome: Sendable {
     }
 
     private static var standard: String {
-        let user = variable("HOME") ?? "/tmp"
+        let user = variable("HOME") ?? homeOfAccount
         #if canImport(Darwin)
             return user + "/Library/Application Support/aviary"
         #else
             return (variable("XDG_STATE_HOME") ?? user + "/.local/state") + "/aviary"
         #endif
+    }
+
+    /// The home of a process without `HOME`, such as a service; /tmp only if it has ensembles already.
+    private static var homeOfAccount: String {
+        let user = OwnProcess.effectiveUser
+        if FileStatus("/tmp/.local/state/aviary")?.owner == user { return "/tmp" }
+        return UserAccount(id: user)?.home ?? ""
     }
 
     private static func variable(_ name: String) -> String? {

@@ -24,7 +24,7 @@ def purge_and_undo(world: World, *words: str, restarts: bool = False) -> None:
     world.stop_application()
     code, out, said = world.type("down", *words, "--purge")
     assert code == 0 and out.startswith(f"{world.spec['ensemble']} is down"), out
-    world.do("down", "trial", "--purge")
+    world.do("down", "trial", "--purge", "--no-undo")
     if restarts := restarts or world.random.random() < 0.5:
         world.do("up", world.write_spec(), "--detach")
     code, _, said = world.type(*advice(said, "bring everything back"))

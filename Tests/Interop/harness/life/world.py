@@ -89,7 +89,7 @@ class World:
         for machine in self.machines:
             machine.switch_off(servers=False)
         for name in (self.spec["ensemble"], "trial"):
-            self.aviary("down", "--ensemble", name, "--purge")
+            self.aviary("down", "--ensemble", name, "--purge", "--no-undo")
         for number in self.lost_hosts:
             self.hosts.start(number)
 
