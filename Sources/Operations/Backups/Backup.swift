@@ -157,6 +157,7 @@ package final class Backup {
             (last, problem, pause) = (condition.last, nil, Backup.pauses.lowerBound)
             if !hasBegun { try files.begin(at: wall, condition.last) }
             hasBegun = true
+            if ensemble.identity == nil, try !files.claimPart(for: condition) { try leavePart() }
         }
         writeStatus()
         guard now >= nextUpkeep else { return }
@@ -183,9 +184,13 @@ package final class Backup {
             observer.stop()
         case .beginPart:
             say("the ensemble has an older history than the backup")
-            try beginPart()
-            observer.stop()
+            try leavePart()
         }
+    }
+
+    private func leavePart() throws {
+        try beginPart()
+        observer.stop()
     }
 
     /// Makes the next part of the history, from which the observer starts the next time.
@@ -300,7 +305,7 @@ package final class Backup {
                 because: "the command was too late, so a part of the history was deleted before it "
                     + "had read it", isLost: true)
         }
-        try files.remove(outdated)
+        try files.remove(files.sparingOtherEnsembles(outdated, say: say))
     }
 
     private func askForSnapshot(_ part: KeepRule.Part, _ now: Double, _ wall: Int64) throws {
@@ -348,8 +353,7 @@ package final class Backup {
                 stream?.restart(because: "the command has got a damaged snapshot", isLost: false)
             } else if isPresent {
                 // No transaction after the damage can be restored from this log.
-                try beginPart()
-                observer.stop()
+                try leavePart()
             }
             auditor.settled(damage)
         } catch {

@@ -3,6 +3,7 @@
 //     history-1/version-2/   snapshots and logs, as a server writes them
 //     history-1/since        the first moment that the part holds
 //     history-1/until        the last one, if another part follows
+//     history-1/ensemble     the ensemble that its leader has named, if observer/ensemble names none
 //     history-1/clients/3/   what server 3 has recorded of its clients
 //     history-2/…            begins where the first part does not continue
 //     observer/ensemble      the identity of the ensemble, if it has one

@@ -207,4 +207,6 @@ package struct QuorumStatus: Equatable, Sendable {
     package var pendingSyncs = 0
     /// Learners only: when the leader was last heard, in milliseconds of the monotonic clock.
     package var leaderHeard: Int64?
+    /// What tells the leader's ensemble from others: its name, or the number of its founding.
+    package var leaderEnsemble: String?
 }

@@ -1,3 +1,4 @@
+import AviaryJute
 package import AviaryRecords
 
 // Calls from the replica while it serves clients.
@@ -189,6 +190,7 @@ extension QuorumPeer {
             status.leader = learner.leader
             status.master = learner.master
             status.leaderHeard = learner.lastHeard
+            status.leaderEnsemble = learner.leaderMark.flatMap { Founding.identity(in: $0.bytes) }
             status.syncedObservers = learner.observers?.learners.count(where: \.isSynchronized) ?? 0
         }
         guard let leader else { return status }

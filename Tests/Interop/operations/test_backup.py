@@ -271,3 +271,24 @@ def test_a_backup_goes_on_after_the_recovery_of_an_ensemble_without_a_name(make_
     clients.let_go(client)
     assert not any("before the recovery" in server.log for server in ensemble)
     assert not list(copy.folder.rglob("firstEpoch"))
+
+
+@pytest.mark.parametrize("key", ["aviary.ensemble", "aviary.foundingId"])
+def test_keep_spares_the_history_of_an_earlier_installation(key, make_ensemble, make_server, backup, tmp_path):
+    """Like that of the Helm chart, this backup knows only addresses."""
+    ensemble = make_ensemble(["aviary"] * 3, config={key: "first" if key == "aviary.ensemble" else "true"}).start().wait_ready()
+    copy, client = backup("--server", ensemble.addresses, more=("--keep", "1s")), clients.kazoo(ensemble.addresses)
+    copy.has(client.create("/old", b"1", include_data=True)[1].czxid)
+    clients.let_go(client)
+    copy.stop()
+    ensemble.kill()
+    for server in ensemble:
+        shutil.rmtree(server.data / "version-2")
+        server.cfg.write_text(server.cfg.read_text().replace("=first", "=second"))
+    with load(ensemble.start().wait_ready().addresses):
+        copy.start("--keep", "1s")
+        eventually(lambda: not (copy.folder / "history-1").exists(), 90, "the end of the first part")
+    [earlier] = copy.folder.glob("earlier-*")
+    client = restored(Launcher(tmp_path), make_server, earlier, None, 1)
+    assert set(client.get_children("/")) == {"old", "zookeeper"} and str(earlier) in copy.said
+    clients.let_go(client)

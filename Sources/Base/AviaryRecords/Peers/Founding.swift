@@ -15,6 +15,12 @@ package struct Founding: Equatable, Sendable {
     /// The form on disk and in an `EnsembleMark`; no name of an ensemble has a space.
     package var text: String { "\(isAgreed ? "agreed" : "proposed") \(String(id, radix: 16))" }
 
+    /// Returns the name in an `EnsembleMark`, or the number of its founding; nil if it has neither.
+    package static func identity(in mark: [UInt8]) -> String? {
+        guard let founding = Founding(mark) else { return String(decoding: mark, as: UTF8.self) }
+        return founding.id == 0 ? nil : String(founding.id, radix: 16)
+    }
+
     /// Reads `text`; nil for any other bytes.
     package init?(_ bytes: [UInt8]) {
         let words = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)

@@ -20,6 +20,8 @@ package final class GuestServer: Sendable {
         /// When its leader was last heard, in milliseconds of the monotonic clock; nil without a
         /// leader.
         package var leaderHeard: Int64?
+        /// What tells its leader's ensemble from others; nil if that leader tells nothing.
+        package var ensemble: String?
 
         /// Creates the condition of a server that has not started yet.
         package init() {}
@@ -62,6 +64,7 @@ package final class GuestServer: Sendable {
             if case .observing = shown.role { condition.isInStep = true }
             condition.isCopying = shown.status?.phase == .synchronization
             condition.leaderHeard = shown.status?.leaderHeard
+            condition.ensemble = shown.status?.leaderEnsemble
             known.withLockedValue { $0 = condition }
         }
         var last = condition.withLockedValue { $0 }
