@@ -210,17 +210,37 @@ def test_a_running_service_of_debian_becomes_ours_and_goes_back(boot, debian):
 
 
 @pytest.mark.budget(300)
-def test_the_printed_commands_move_the_data_out_of_tmp(boot, debian):
+def test_the_package_keeps_no_data_in_tmp(boot, debian):
     """Debian's package has the data there, and Debian empties the folder at each start."""
     with boot({"/artefacts": debian}, java=True) as machine:
         machine(INSTALL_APACHE)
-        said = machine(INSTALL_OURS)
-        machine.until("aviary cli create /orders 42")
-        machine("\n".join(line for line in said.splitlines() if line.startswith("  ")))
+        machine.until(MODE % 2181)
+        machine("dpkg-deb -x /artefacts/aviary_*.deb /opt/ours")
+        machine.until("/opt/ours/usr/bin/aviary cli create /orders 42")
+        assert "dataDir is now /var/lib/zookeeper," in machine(INSTALL_OURS)
         machine.reboot()
         assert "42" in machine.until("aviary cli get /orders").split()
         machine(BACK_TO_APACHE)
         machine.until(MODE % 2181)
+
+
+@pytest.mark.budget(300)
+def test_an_upgrade_moves_a_running_member_out_of_tmp_beside_older_data(boot, debian):
+    with boot({"/artefacts": debian}) as machine:
+        machine(INSTALL_OURS)
+        machine.until("aviary cli create /older")
+        machine("""
+            install -d -o zookeeper /tmp/zookeeper
+            echo 7 >/tmp/zookeeper/myid
+            sed -i 's,^dataDir=.*,dataDir=/tmp/zookeeper\\ndataLogDir = /tmp/log,' /etc/zookeeper/conf/zoo.cfg
+            printf 'server.7=127.0.0.1:2888:3888\\nstandaloneEnabled=false\\n' >>/etc/zookeeper/conf/zoo.cfg
+            systemctl restart zookeeper
+            systemd-run --unit kafka --property Requires=zookeeper.service sleep infinity""")
+        machine.until("aviary cli create /orders 42")
+        machine(f"{INSTALL_OURS}; systemctl is-active kafka; ! grep /tmp /etc/zookeeper/conf/zoo.cfg")
+        machine.reboot()
+        assert "42" in machine.until("aviary cli get /orders").split()
+        machine("grep -rq /older /var/lib/zookeeper/version-2")
 
 
 @pytest.mark.budget(300)
