@@ -3,6 +3,8 @@
 The other images are stand-ins: Apache's jars, with the folders, the user and the VOLUME lines of the real ones.
 """
 import json
+import re
+import shlex
 import subprocess
 
 import pytest
@@ -45,6 +47,8 @@ def engine(module_engine, tmp_path_factory):
             "sed -i /myid/d /start.sh && "
             f"printf 'dataDir={data}\\ndataLogDir={log}\\nclientPort=2181\\nadmin.enableServer=false\\n' >/conf/zoo.cfg\nUSER {user}\n"
             + (f"VOLUME {data} {log}\n" if are_volumes else ""))
+    # What ZOO_DATA_LOG_DIR=/data makes of the official image.
+    files["official-beside"] = files["official"].replace("dataLogDir=/datalog", "dataLogDir=/data")
     for name, text in files.items():
         subprocess.run([module_engine.client, "build", "-q", "-t", f"{engines.MARK}-{name}", "-"], input=text, text=True, check=True)
     yield module_engine
@@ -101,6 +105,28 @@ def test_the_usual_image_refuses_the_half_of_confluents_data(engine, up):
     engine("volume", "rm", log)
 
 
-@pytest.mark.parametrize("volumes, warns", [("one:/data", True), ("one:/opt/zookeeper-3.4.13/data", True), ("", False), ("one:/data two:/datalog", False)])
+@pytest.mark.parametrize("volumes, warns", [("one:/data", False), ("two:/datalog", True), ("one:/opt/zookeeper-3.4.13/data", True), ("", False), ("one:/data two:/datalog", False)])
 def test_a_first_start_warns_if_only_a_part_outlives_the_container(engine, up, volumes, warns):
     assert ("outlives this container" in up(engine.image, volumes).wait_ready().log) == warns
+
+
+def test_a_new_log_outlives_its_container_and_the_official_image_does_not_miss_it(engine, up):
+    first = up(engine.image, "one:/data")
+    add(first, "first")
+    engine("rm", "-fv", first.id)
+    second = up(engine.image, "one:/data")
+    assert add(second, "second") == {"first", "second"} and "set ZOO_DATA_LOG_DIR=/data" in second.log
+    assert up(f"{engines.MARK}-official", "one:/data").ended() != 0
+    assert add(up(f"{engines.MARK}-official-beside", "one:/data"), "third") == {"first", "second", "third"}
+    assert add(up(engine.image, "one:/data"), "fourth") == {"first", "second", "third", "fourth"}
+
+
+def test_the_advised_command_moves_an_existing_log_to_the_snapshots(engine, up):
+    add(up(f"{engines.MARK}-official", "one:/data"), "before")
+    server = up(engine.image, "one:/data")
+    add(server, "between")
+    [advice] = re.findall("type: docker (run .*)", server.log)
+    engine("stop", server.id)
+    engine(*shlex.split(advice.replace("CONTAINER IMAGE", f"{server.id} {engine.image}")))
+    engine("rm", "-fv", server.id)
+    assert add(up(engine.image, "one:/data"), "after") == {"before", "between", "after"}

@@ -204,6 +204,7 @@ struct ContainerServerPlanner {
         let problems = environment.problems + logins.problems + problemsOfSpec
         guard problems.isEmpty else { throw ContainerProblems(problems) }
         let data = settings["dataDir"] ?? "/data"
+        placeLog(beside: data)
         var path = path
         if settings["reconfigEnabled"] == "true" {
             // The members can change at run time, so they are stored with the data, not in the

@@ -2,7 +2,7 @@
 
 /// The mount points of a container, from `/proc/self/mountinfo`.
 struct ContainerMounts {
-    /// Whether each mount outlives `docker compose down`.
+    /// Whether each mount outlives `docker compose down`, or the pod.
     private(set) var points: [String: Bool] = [:]
 
     /// Parses the kernel's list, in which the fourth word of a line is the source, and the fifth a mount point.
@@ -13,7 +13,8 @@ struct ContainerMounts {
             // An engine names an anonymous volume by 64 digits.
             let parts = words[3].split(separator: "/").filter { $0 != "_data" }.suffix(2)
             let isAnonymous = parts.first == "volumes" && parts.last?.count { $0.isHexDigit } == 64
-            points[String(words[4])] = !isAnonymous && !line.contains(" - tmpfs ")
+            points[String(words[4])] =
+                !isAnonymous && !line.contains(" - tmpfs ") && !words[3].contains("~empty-dir/")
         }
     }
 
@@ -42,13 +43,38 @@ extension ContainerServerPlanner {
         situation.list(folder + "/version-2")?.contains { $0.hasPrefix(kind) } ?? false
     }
 
+    /// Keeps the log beside the snapshots if it is there, or if a new one would not last as they do.
+    ///
+    /// With a subfolder, the official image would start from the snapshots alone. It refuses this layout
+    /// until a variable names the log's folder.
+    mutating func placeLog(beside data: String) {
+        guard situation.isContainer, settings.isDefault("dataLogDir"),
+            let logs = settings["dataLogDir"], logs != data, !has("log.", in: logs)
+        else { return }
+        // A folder that cannot be read may have a log.
+        let isNew = situation.list(logs)?.contains("version-2") == false
+        guard has("log.", in: data) || isNew && mounts.isLasting(data) && !mounts.isLasting(logs)
+        else { return }
+        settings.set("dataLogDir", data, ContainerSettings.defaultSource)
+        notes.append(
+            "the log is in \(data), so that it lasts as long as the snapshots. Before you change to "
+                + "another image or to Aviary 0.4, set ZOO_DATA_LOG_DIR=\(data)")
+    }
+
     /// Refuses a start beside the data of another image, and warns if data would end with the container.
     mutating func checkVolumes(_ plan: inout ContainerPlan) throws(ContainerProblems) {
         guard situation.isContainer, let data = plan.storage.first, let logs = plan.storage.last
         else { return }
         let mounts = mounts
         try checkConfluent(data, logs, &plan)
-        guard !has("snapshot.", in: data) else { return }
+        guard !has("snapshot.", in: data) else {
+            guard mounts.isLasting(data), !mounts.isLasting(logs), settings.isDefault("dataLogDir")
+            else { return }
+            return notes.append(
+                "warning: \(data) outlives this container, but the log in \(logs) does not. To move the log, stop "
+                    + "the container, and type: docker run --rm --volumes-from CONTAINER IMAGE sh -c "
+                    + "'mv \(logs)/version-2/log.* \(data)/version-2'")
+        }
         let passing = Set(plan.storage).filter { !mounts.isLasting($0) }.sorted()
         let unused = mounts.points.filter {
             $0.value && $0.key.contains("zookeeper") && $0.key != logs
