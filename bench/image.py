@@ -4,7 +4,7 @@
     sudo .build-interop/venv/bin/python bench/image.py         # with .build/release/aviary, or AVIARY_BIN
 
 The base is Debian with a Java runtime. debootstrap makes it once (.build-interop/java-base.tar). Both servers run in it, and Aviary
-also runs in its published image. Each time begins just before `docker run` and ends with the first `Mode:` in an answer to `srvr`.
+also runs in its published image. Each time begins just before `docker run` and ends with the first `Zxid:` in an answer to `srvr`.
 The results are medians of RUNS runs.
 """
 import os
@@ -63,7 +63,7 @@ def mode(address):
     try:
         with socket.create_connection((address, 2181), timeout=0.5) as connection:
             connection.sendall(b"srvr")
-            return b"Mode: " in b"".join(iter(lambda: connection.recv(65536), b""))
+            return b"Zxid: " in b"".join(iter(lambda: connection.recv(65536), b""))
     except OSError:
         return False
 

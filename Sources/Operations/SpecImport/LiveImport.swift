@@ -158,7 +158,7 @@ extension EnsembleImport {
             (warnings ?? []).map { warning -> Message in
                 let line: Message = "\n  \(place.text): \(warning.text)"
                 guard warning.kind == .health, let folder = warning.folder else { return line }
-                return line ++ ". To continue with this data, type on its machine: "
+                return line ++ ". To continue without the missing data, type on its machine: "
                     ++ "\(Remedy(.recover, ["--accept-empty", "--data", ShellWord.quoted(folder)]))"
             }
         }

@@ -131,6 +131,7 @@ package struct QuorumLimits: Equatable, Sendable {
     package var differenceSynchronizationsMax: Int64?
     package var leaderTimeout: Int64 = 400
     package var serverCount = 0
+    package var firstStartNeedsAll = false
     package var tracksPackets = false
     package var trackedPacketsMax = 10
     package var checksReachability = true

@@ -70,12 +70,7 @@ package struct QuorumPeer {
             return context.effects.add(.fatal(code: 1, reason: reason))
         }
         look()
-        if election.newEnsemble != nil, settings.serverCount > 1 {
-            context.note(
-                "This server has no data. If another server has data, this one waits for a leader."
-                    + " A new ensemble begins only when \(settings.serverCount) servers run and"
-                    + " none has data (aviary.serverCount)")
-        }
+        noteFirstStart()
         settle()
     }
 

@@ -126,6 +126,8 @@ package struct QuorumSettings: Equatable, Sendable {
     ///
     /// 0 is for a server whose configuration cannot be outdated.
     package var serverCount = 0
+    /// Whether a quorum of empty voters waits for the other voters; see `NewEnsemble`.
+    package var firstStartNeedsAll = false
 
     /// Makes the settings of server `myID`, with Apache ZooKeeper's defaults for the rest.
     package init(

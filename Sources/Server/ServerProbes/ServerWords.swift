@@ -32,7 +32,9 @@ package struct ServerSummary {
     package subscript(_ name: Substring) -> String? { values[name].map(String.init) }
 
     /// leader, follower, observer, standalone or read-only; nil if the server serves no clients.
-    package var mode: String? { self["Mode"] }
+    ///
+    /// A server in the mode `forming` serves none.
+    package var mode: String? { values["Mode"] == "forming" ? nil : self["Mode"] }
     /// The last transaction that the server has applied.
     package var zxid: Zxid? {
         guard let text = values["Zxid"], text.hasPrefix("0x"),

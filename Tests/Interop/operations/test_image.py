@@ -13,6 +13,7 @@ from kazoo.exceptions import SystemZookeeperError
 
 from conformance import zkwire as w
 from harness import apache_image, digest_md5, engine as engines, places
+from harness.advice import advised
 from harness.certificates import Authority
 from harness.image import lasting, say
 from harness.launcher import Launcher
@@ -62,7 +63,7 @@ def fastest_answer(address, port=2181, seconds=90):
         with socket.create_connection((address, port), timeout=1 + (time.monotonic() - begun) / 4) as connection:
             connection.sendall(b"srvr")
             text = b"".join(iter(lambda: connection.recv(65536), b"")).decode()
-        found = re.search(r"^Mode: (\S+)", text, re.M)
+        found = re.search(r"^Mode: (?!forming)(\S+)", text, re.M)
         return found and found[1]
     return eventually(mode, seconds, f"{address}:{port} serving", every=0.005)
 
@@ -543,6 +544,30 @@ def test_compose_files_of_this_project_start_servers_that_keep_data(project, kaz
 
 
 @pytest.mark.budget(300)
+@pytest.mark.parametrize("check, waits", [
+    # The order of a StatefulSet with OrderedReady. No first server passes a check that needs a majority, in any image.
+    pytest.param("echo ruok | nc localhost 2181 | grep imok", {2: [1], 3: [2]}, id="ruok"),
+    pytest.param("echo srvr | nc localhost 2181", {2: [1], 3: [2]}, id="srvr"),
+    pytest.param("zkServer.sh status", {3: [1, 2]}, id="status"),
+    pytest.param("echo srvr | nc localhost 2181 | grep Mode", {3: [1, 2]}, id="mode")])
+def test_servers_that_wait_for_the_health_of_others_start(engine, tmp_path, check, waits):
+    project = engine.compose(json.dumps({"services": {f"zoo{each}": {
+        "image": engine.image, "hostname": f"zoo{each}", "environment": {"ZOO_SERVERS": SERVERS},
+        "healthcheck": {"test": check, "interval": "1s", "timeout": "10s", "retries": 60},
+        "depends_on": {f"zoo{other}": {"condition": "service_healthy"} for other in waits.get(each, [])}} for each in (1, 2, 3)}}), tmp_path)
+    project("up", "-d")
+    assert sorted(project.container(f"zoo{each}").wait_ready().health() for each in (1, 2, 3)) == ["ready: follower"] * 2 + ["ready: leader"]
+
+
+def test_the_log_of_a_waiting_container_has_the_command_to_begin(project):
+    ensemble = project(re.sub(r"\n +(build|ports): .*", "", (FILES / "three-servers.yaml").read_text()))
+    ensemble("up", "-d", "zoo1", "zoo2")
+    first = ensemble.container("zoo1")
+    eventually(lambda: "waits for server 3" in first.log, 60, "the reason for the wait")
+    first.exec("aviary", *advised(first.log, "recover"))
+    assert "Created" in ensemble.container("zoo2").wait_ready().exec("aviary", "cli", "create", "/first", check=False)
+
+
 def test_commands_see_a_compose_ensemble_from_the_host_and_from_inside(project, tmp_path):
     ensemble = project(re.sub(r"\n.*build: .*", "", (FILES / "three-servers.yaml").read_text()))
     ensemble("up", "-d")

@@ -79,6 +79,7 @@ private let effective = [
     "netty.server.earlyDropSecureConnectionHandshakes=true", "multiAddress.enabled=true",
     "multiAddress.reachabilityCheckEnabled=false", "multiAddress.reachabilityCheckTimeoutMs=9",
     "multiAddress.enabled=true\nserver.1=h:1:2|i:1:2", "aviary.serverCount=3",
+    "aviary.firstStartNeedsAll=true",
 ]
 
 private let ofTLS = [

@@ -22,7 +22,8 @@ struct RecoverCommand: AsyncParsableCommand {
             data of that pod.
 
             If empty servers already run beside a server with data, and no leader comes, type on that \
-            server's machine: aviary recover --accept-empty --data DIR.
+            server's machine: aviary recover --accept-empty --data DIR. The same command on one \
+            server of a new ensemble lets a majority begin without the missing servers.
             """)
 
     @Option(
@@ -55,7 +56,7 @@ struct RecoverCommand: AsyncParsableCommand {
     @Option(name: .long, help: "With --data: an empty directory for the new data (repeatable).")
     var into: [String] = []
 
-    @Flag(name: .long, help: "With --data: let the empty servers elect that running server.")
+    @Flag(name: .long, help: "With --data: let the empty servers vote, without the missing data.")
     var acceptEmpty = false
 
     @OptionGroup var seen: SeenOptions
@@ -125,7 +126,7 @@ struct RecoverCommand: AsyncParsableCommand {
         }
         output.show(
             .fields(["epoch": .integer(epoch)]),
-            "A leader is elected, in epoch \(epoch). The empty servers copy the data, and then serve."
+            "A leader is elected, in epoch \(epoch). The servers synchronize with it, and then serve."
         )
     }
 

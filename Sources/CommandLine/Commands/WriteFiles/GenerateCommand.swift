@@ -9,7 +9,10 @@ struct GenerateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "generate",
         abstract: "Write zoo.cfg, the dynamic file and myid of every server of a spec.",
-        discussion: "Apache ZooKeeper can start from these files unchanged.")
+        discussion: """
+            Apache ZooKeeper can start from these files unchanged. With Aviary, the first start needs \
+            all voters, so that servers with lost disks never begin a second history.
+            """)
 
     @Argument(help: "The ensemble spec, a YAML file.", completion: .file(extensions: ["yaml"]))
     var spec: String

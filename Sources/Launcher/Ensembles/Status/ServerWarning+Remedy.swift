@@ -13,7 +13,7 @@ extension ServerWarning {
         guard let folder = folder.map(ShellWord.quoted) else { return nil }
         guard kind == .former else {
             return "\(Remedy(.recover, ["--accept-empty", "--data", folder]))"
-                ++ "   # on the machine of server \(server): continues with its data"
+                ++ "   # on the machine of server \(server): continues without the missing data"
         }
         let place = isRemote ? "on the machine of server \(server): " : ""
         return "\(Remedy(.restore, [folder, "--path", "/"] + target))"

@@ -47,7 +47,12 @@ package struct ServerFolder: Sendable {
     package static func generated(
         _ server: ServerSpec, of spec: EnsembleSpec, in folder: String
     ) -> ServerFolder {
-        ServerFolder(server, of: spec, in: folder, given: [], at: ProcessHost.shared)
+        var spec = spec
+        let settings = (spec.config + server.config).map { "\($0.key)=\($0.value)" }
+        if spec.servers.count > 1, FirstStartKey.isNeeded(beside: settings) {
+            spec.config.append(ConfigEntry(key: FirstStartKey.name, value: "true"))
+        }
+        return ServerFolder(server, of: spec, in: folder, given: [], at: ProcessHost.shared)
     }
 
     /// Whether the files belong to an ensemble that aviary itself starts.

@@ -69,12 +69,11 @@ package enum ContainerHealth: Equatable, Sendable {
         }
     }
 
-    /// Returns leader, follower, observer, standalone or read-only; nil if the server serves no
-    /// clients.
+    /// Returns the mode for `zkServer.sh status`, as `srvr` tells it; nil if there is none.
     package func mode(_ access: ContainerAccess, milliseconds: Int) -> String? {
         if case .words = self {
-            return ServerSummary(ProbeAddress.ask("srvr", [place], milliseconds: milliseconds)[0])
-                .mode
+            let answer = ProbeAddress.ask("srvr", [place], milliseconds: milliseconds)[0]
+            return ServerSummary(answer)["Mode"]
         }
         let health = ready(access, milliseconds: milliseconds)
         let mark = "ready: "

@@ -1,7 +1,31 @@
-// A container on an empty volume knows only the members in its environment. If the ensemble has grown
-// since, those members must not found a second one.
+// Containers on empty volumes must not found a second ensemble: neither a majority of the members in
+// their environment, nor all of these if the ensemble has grown since.
+
+internal import Configuration
+internal import Specs
 
 extension ContainerServerPlanner {
+    /// Lets a first start wait for all voters, unless a variable decides that.
+    mutating func waitForAllVoters() {
+        guard hasMembers, needsFirstStartKey(beside: settings.all.map { "\($0.key)=\($0.value)" })
+        else { return }
+        settings.set(FirstStartKey.name, "true", ContainerSettings.defaultSource)
+    }
+
+    /// Does the same for a zoo.cfg of the user, which stays as it is.
+    func waitForAllVoters(of configuration: ServerConfiguration, _ plan: inout ContainerPlan) {
+        guard !configuration.isStandalone,
+            needsFirstStartKey(beside: configuration.entries.map { "\($0.key)=\($0.value)" })
+        else { return }
+        plan.variables["SERVER_JVMFLAGS"] = ""
+        plan.variables["JVMFLAGS"] =
+            "-Dzookeeper.\(FirstStartKey.name)=true \(environment.javaFlags)"
+    }
+
+    private func needsFirstStartKey(beside settings: [String]) -> Bool {
+        FirstStartKey.isNeeded(beside: settings + [environment.javaFlags])
+    }
+
     /// Sets how many servers must be empty before they found an ensemble, unless a variable does.
     mutating func setServerCount() {
         let key = ContainerVariables.serverCountKey

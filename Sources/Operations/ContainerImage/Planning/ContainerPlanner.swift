@@ -182,6 +182,7 @@ struct ContainerServerPlanner {
                 "\(path) is used unchanged, without \(names.joined(separator: ", ")). To make a "
                     + "new one from the environment, remove the file")
         }
+        waitForAllVoters(of: configuration, &plan)
         plan.log = environment.log
         plan.directories = [configuration.dataDirectory]
         plan.storage = [configuration.dataDirectory, configuration.logDirectory]
@@ -214,6 +215,7 @@ struct ContainerServerPlanner {
         }
         let loginFile = logins.file(beside: path, in: &settings)
         let obsolete = try join(data)
+        waitForAllVoters()
         setServerCount()
         if settings["standaloneEnabled"] == "false", !hasMembers {
             // A pod gets its members at its start; other commands in it plan without them.

@@ -5,6 +5,8 @@ import Storage
 import SystemCalls
 
 /// Lets servers without data elect the running server that has these files.
+///
+/// If that server is empty too, they begin a history without the servers that they wait for.
 package struct EmptyServersAcceptance {
     private let folder: String
     private let fileSystem = POSIXFileSystem()
@@ -34,7 +36,8 @@ package struct EmptyServersAcceptance {
             throw LauncherError(
                 "nothing was changed: no running server with the data in \(folder) waits for empty "
                     ++ "servers. Start that server first, then the empty ones. If several servers "
-                    ++ "have data, their logs say which one has the most")
+                    ++ "have data, their logs say which one has the most. If none has data, a "
+                    ++ "majority must run")
         }
         var epoch = before
         let hasLeader = try wait(timeout, while: goesOn) {

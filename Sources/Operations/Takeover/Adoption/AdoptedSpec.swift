@@ -13,6 +13,7 @@ struct AdoptedSpec {
     /// The keys that the launcher gives each server itself.
     private static let givenKeys = [
         "reconfigEnabled", "standaloneEnabled", "db.autocreate", "aviary.foundingId",
+        FirstStartKey.name,
         ObservedServer.operatorDigestKey,
     ]
 

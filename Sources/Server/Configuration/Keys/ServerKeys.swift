@@ -128,6 +128,8 @@ extension ConfigurationKey {
         .means("The silence after which a majority replaces the leader. 0 is syncLimit."),
         .number("aviary.serverCount", \.quorumLimits.serverCount, .fromZero, .java)
             .means("How many servers must run without data before they found an ensemble."),
+        .flag("aviary.firstStartNeedsAll", \.quorumLimits.firstStartNeedsAll, .java)
+            .means("Whether servers without data found an ensemble only with all its voters."),
         .optional(
             "quorumCnxnTimeoutMs", \.quorumLimits.greetingTimeout, .fromMinusOne, .java,
             stored: positive

@@ -46,11 +46,12 @@ extension QuorumPeer {
         return true
     }
 
-    /// Handles the invitation of a server with this history.
+    /// Handles the invitation of a server with this history; an empty one is that of a `FirstStart`.
     mutating func invited(by server: ServerID, _ epoch: Epoch, _ last: Zxid) {
         guard activity == .electing, !context.history.hasDatabase,
-            context.committed.isVoter(server), max(last, epoch.start) > .zero
+            context.committed.isVoter(server)
         else { return }
+        guard max(last, epoch.start) > .zero else { return consentToFirstStart() }
         // With its epoch and an empty history, this server could win an election.
         guard context.history.currentEpoch == .zero else {
             return context.warn(

@@ -19,7 +19,8 @@ import AviaryRecords
 ///
 /// The setting `mayBegin` excludes servers that may have lost their data. Without it one danger is
 /// left: if one server loses its data, another never had any, and all servers with the history are
-/// away for that time, the two may begin a new history.
+/// away for that time, the two may begin a new history. The setting `firstStartNeedsAll` ends that
+/// danger: the second rule then needs an operator's consent (`FirstStart`).
 ///
 /// A container starts with the first members of its ensemble, which may have grown since. The setting
 /// `serverCount` adds three conditions for it:
@@ -38,6 +39,9 @@ struct NewEnsemble {
     private var isPatienceOver = false
     private let me: ServerID
     private let serverCount: Int
+    private let needsAll: Bool
+    /// Whether an operator has decided that a quorum of empty voters is enough.
+    var hasConsent = false
     /// Whether the servers without a vote have data, as far as they have shown it.
     private var hasData: [ServerID: Bool] = [:]
     /// Until when this server listens for a leader's call; nil after that time.
@@ -51,6 +55,7 @@ struct NewEnsemble {
         empty = [settings.myID]
         patienceEnds = now + settings.bootstrapPatience
         serverCount = settings.serverCount
+        needsAll = settings.firstStartNeedsAll
         listensUntil = settings.serverCount == 1 ? now + NewEnsemble.listeningTime : nil
     }
 
@@ -100,10 +105,29 @@ struct NewEnsemble {
         if let listensUntil, now < listensUntil { return false }
         listensUntil = nil
         if let patienceEnds, now >= patienceEnds { isPatienceOver = true }
+        if hasConsent, hasEmptyQuorum(membership) { return true }
         guard !hasData.values.contains(true), empty.union(hasData.keys).count >= serverCount
         else { return false }
         if empty.isSuperset(of: membership.voters) { return true }
-        return patienceEnds != nil && isPatienceOver && QuorumSystem(membership).contains(empty)
+        // An empty observer must not take the place of a voter in the count.
+        return !needsAll && serverCount < membership.voters.count && hasEmptyQuorum(membership)
+    }
+
+    private func hasEmptyQuorum(_ membership: Membership) -> Bool {
+        patienceEnds != nil && isPatienceOver && QuorumSystem(membership).contains(empty)
+    }
+
+    /// Returns what a quorum of empty voters still waits for; nil without such a quorum.
+    func wait(in membership: Membership, now: Int64) -> FirstStart? {
+        guard let patienceEnds, listensUntil == nil, hasEmptyQuorum(membership) else { return nil }
+        let heard = empty.union(hasData.keys)
+        let needed = heard.count < serverCount ? membership.members.map(\.id) : membership.voters
+        let missing = needed.filter { !heard.contains($0) }.sorted()
+        let filled = hasData.filter(\.value).keys.sorted()
+        return FirstStart(
+            empty: empty.sorted(), missing: missing,
+            unlistedCount: max(0, serverCount - heard.count - missing.count), filled: filled,
+            isForming: filled.isEmpty && now < patienceEnds + FirstStart.formingTime)
     }
 }
 

@@ -57,7 +57,9 @@ extension Replica {
         default: break
         }
         guard isServing else {
+            let hasMode = (word == .srvr || word == .stat) && isForming
             return "This ZooKeeper instance is not currently serving requests\n"
+                + (hasMode ? "Mode: forming\n" : "")
         }
         switch word {
         case .srvr: return report.serverText

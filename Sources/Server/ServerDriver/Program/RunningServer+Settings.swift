@@ -121,6 +121,7 @@ extension QuorumSettings {
         greetingTimeout = limits.greetingTimeout
         leaderTimeout = limits.leaderTimeout
         serverCount = limits.serverCount
+        firstStartNeedsAll = limits.firstStartNeedsAll
         let least = limits.resendDelayMin ?? resendDelay.lowerBound
         resendDelay = least...max(least, limits.resendDelayMax ?? resendDelay.upperBound)
         if let count = limits.snapshotSynchronizationsMax {
