@@ -182,6 +182,7 @@ struct ContainerServerPlanner {
                 "\(path) is used unchanged, without \(names.joined(separator: ", ")). To make a "
                     + "new one from the environment, remove the file")
         }
+        waitForAllVoters(of: configuration, &plan)
         plan.log = environment.log
         plan.directories = [configuration.dataDirectory]
         plan.storage = [configuration.dataDirectory, configuration.logDirectory]
@@ -204,6 +205,7 @@ struct ContainerServerPlanner {
         let problems = environment.problems + logins.problems + problemsOfSpec
         guard problems.isEmpty else { throw ContainerProblems(problems) }
         let data = settings["dataDir"] ?? "/data"
+        placeLog(beside: data)
         var path = path
         if settings["reconfigEnabled"] == "true" {
             // The members can change at run time, so they are stored with the data, not in the
@@ -213,6 +215,7 @@ struct ContainerServerPlanner {
         }
         let loginFile = logins.file(beside: path, in: &settings)
         let obsolete = try join(data)
+        waitForAllVoters()
         setServerCount()
         if settings["standaloneEnabled"] == "false", !hasMembers {
             // A pod gets its members at its start; other commands in it plan without them.
