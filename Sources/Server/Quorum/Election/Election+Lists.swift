@@ -129,6 +129,8 @@ extension QuorumPeer {
 
     /// Replaces the lists of earlier leaders by that of the one that is established now.
     mutating func closeLists() {
+        // A reconfig changes the list by a commit, and the former one ends with it.
+        guard !settings.reconfigEnabled else { return context.lists.established(by: nil) }
         let chosen = election.current.leader
         context.lists.established(
             by: chosen == settings.myID ? context.committed : context.lists.list(of: chosen))
