@@ -22,8 +22,8 @@ package struct CommitMark: Sendable {
     package static func content(_ zxid: Zxid) -> [UInt8] { KnownZxids.line(zxid) }
 
     /// Returns the transaction; zero if none is known.
-    package func read() -> Zxid {
-        guard let bytes = try? AtomicFile.read(path, in: fileSystem, sizeMax: CommitMark.size),
+    package func read() throws(StorageError) -> Zxid {
+        guard let bytes = try AtomicFile.read(path, in: fileSystem),
             bytes.count == CommitMark.size,
             let number = Int64(String(decoding: bytes.dropLast(), as: UTF8.self), radix: 16)
         else { return .zero }

@@ -46,7 +46,7 @@ package enum Recovery {
         }
         try requireWhole(check, directories, fileSystem, &report)
         report.differsFrom = check.differsFrom
-        report.committed = CommitMark(directories, in: fileSystem).read()
+        report.committed = try CommitMark(directories, in: fileSystem).read()
         if !report.wasEmpty || options.isCreatingDatabase || hasMarker {
             report.lastZxid = check.last
         }

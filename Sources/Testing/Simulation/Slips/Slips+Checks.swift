@@ -35,9 +35,10 @@ extension Slips {
         guard let server = ensemble.servers.first(where: { $0.id == id }) else { return }
         let files = server.fileSystem.remains(seed: 0)
         let committed =
-            hasMarks && !hasRunAlone ? CommitMark(Wreck.directories, in: files).read() : .zero
+            hasMarks && !hasRunAlone ? try? CommitMark(Wreck.directories, in: files).read() : nil
         let tree = try? Restoration(DataPlace(Wreck.directories, in: files), to: nil)
-        let known = try? Restoration(DataPlace(Wreck.directories, in: files), to: .zxid(committed))
+        let known = try? Restoration(
+            DataPlace(Wreck.directories, in: files), to: .zxid(committed ?? .zero))
         // A purge can have removed the logs of that moment.
         unproven[id, default: []].formUnion(znodes(tree).subtracting(znodes(known)))
     }
