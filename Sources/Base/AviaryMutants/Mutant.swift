@@ -223,6 +223,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case standaloneRefused
     /// Empty servers that have begun for a server with data are candidates themselves.
     case emptyServersStand
+    /// A majority of empty servers begins a history, although the first start needs all voters.
+    case emptyMajorityBegins
 
     // MARK: A lost majority
     /// A recovery continues with the first disk that can be read, not with the best one.

@@ -125,6 +125,7 @@ struct MutantHunt {
                 .standaloneRefused, .emptyServersStand, .cutBeforeComparison, .marksIgnored,
                 .passedCommitsCut, .missingEndDeleted, .containedHistoryCopied, .cutsPileUp,
                 .standaloneKeepsMarks, .rejectionForgotten, .doubtedTreeServed, .absentVoterAwaited,
+                .emptyMajorityBegins,
             ].contains(self)
         }
 

@@ -55,7 +55,7 @@ struct NewEnsemble {
         empty = [settings.myID]
         patienceEnds = now + settings.bootstrapPatience
         serverCount = settings.serverCount
-        needsAll = settings.firstStartNeedsAll
+        needsAll = settings.firstStartNeedsAll && !Mutant.emptyMajorityBegins.isOn
         listensUntil = settings.serverCount == 1 ? now + NewEnsemble.listeningTime : nil
     }
 

@@ -21,6 +21,7 @@ extension EnsembleSimulation {
         // Server 2 stands for a leader without the extensions.
         quorum.resolvesExtendedWrites = speaksKeeper && server.id != ServerID(2)
         quorum.sendsSnapshotsOnly = movesLeader && seed % 13 == 7
+        quorum.firstStartNeedsAll = slips?.firstStartNeedsAll ?? false
         quorum.sendsMarks = slips?.hasMarks ?? true
         // In some runs no server keeps connections, or server 3 stands for an earlier release.
         quorum.logsSessionMoves =

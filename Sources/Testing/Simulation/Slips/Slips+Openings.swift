@@ -176,12 +176,20 @@ extension Slips {
         requireServed()
     }
 
-    /// Only server 1 keeps its data; it starts first, and the operator types its advice.
+    /// Only server 1 keeps its data, and the operator types its advice.
+    ///
+    /// It starts first, unless the others wait for all voters.
     private func keepOneServer() {
         settle(hosts)
         write()
         stop(hosts)
         slip(Array(hosts.dropFirst())) { _ in nil }
+        firstStartNeedsAll = random.chance(1, in: 2)
+        defer { firstStartNeedsAll = false }
+        if firstStartNeedsAll {
+            start(Array(hosts.dropFirst()))
+            pass(2_000_000)
+        }
         start([0])
         start(hosts, after: 100_000)
         pass(2_000_000)

@@ -36,6 +36,9 @@ extension Slips {
             running.removeAll { $0 == away }
         }
         settle(running, helps: false)
+        if hasMarks, first.replica?.metrics[.digestMismatchesCount] != 0 {
+            ensemble.fail("S27: server 1 has applied transactions of another history")
+        }
         requireAlarm()
     }
 

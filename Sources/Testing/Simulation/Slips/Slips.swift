@@ -22,6 +22,8 @@ final class Slips {
     var witness = TreeWitness()
     /// Whether a member has continued its epoch as a standalone server, and so has no marks for it.
     var hasRunAlone = false
+    /// The setting of servers that start now.
+    var firstStartNeedsAll = false
 
     init(_ ensemble: EnsembleSimulation, random: SeededGenerator) {
         var random = random
