@@ -1,5 +1,6 @@
 import AviaryRecords
 import Quorum
+import Simulation
 import Storage
 import Testing
 
