@@ -33,14 +33,6 @@ struct RecordHost: Sendable {
     var answers: Bool { remote.problem == nil }
     var hasEnsemble: Bool { (try? remote.fileSystem.exists(home)) ?? false }
 
-    /// Whether it is certain that the host has no record; one that cannot be read may be the newest.
-    var lacksRecord: Bool {
-        let file = path(SealedRecord.fileName)
-        do { return try SealedRecord.text(in: file, of: remote.fileSystem) == nil } catch {
-            return false
-        }
-    }
-
     func path(_ name: String) -> String { "\(home)/record/\(name)" }
 
     func read() throws -> String? {
@@ -59,10 +51,19 @@ struct RecordHost: Sendable {
     }
 
     /// Saves a record; returns the reason if that fails.
-    func write(_ record: String) -> String? {
+    ///
+    /// `isFirst`: `read` has found no record here. One that it could not read may be the newest, and stays.
+    func write(_ record: String, isFirst: Bool) -> String? {
         do {
             // Otherwise a purged ensemble would get a folder again.
             guard hasEnsemble else { return remote.problem ?? "\(name) has no \(home)" }
+            if isFirst,
+                SealedRecord(
+                    try LauncherFile.text(path(SealedRecord.fileName), in: remote.fileSystem))
+                    != nil
+            {
+                return "\(name):\(path(SealedRecord.fileName)) could not be read a moment ago"
+            }
             try LauncherFile.makeDirectory(home + "/record", in: remote.fileSystem)
             try LauncherFile.write(record, to: path(SealedRecord.fileName), in: remote.fileSystem)
             return nil

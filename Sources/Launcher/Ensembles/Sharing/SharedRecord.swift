@@ -67,9 +67,8 @@ package struct SharedRecord {
         let seen = try hosts.map { host in
             let text = try host.read()
             let record = SealedRecord.open(text, with: key)
-            let isWritable = text != nil || host.hasEnsemble && host.lacksRecord
             return RecordPlanner.Host(
-                votes: host.votes, isWritable: isWritable, record: record,
+                votes: host.votes, isWritable: record != nil || host.hasEnsemble, record: record,
                 hasOtherKey: text != nil && record == nil)
         }
         if !hosts.isEmpty, seen.allSatisfy({ $0.record == nil && !$0.hasOtherKey }) {
@@ -92,7 +91,9 @@ package struct SharedRecord {
             guard case (var planner, let hosts)? = try observe() else { break }
             func write(_ record: RecordPlanner.Generation, to index: Int) {
                 // A full disk must not prevent the replacement of its server.
-                failures[hosts[index].name] = hosts[index].write(record.text)
+                let isFirst =
+                    planner.hosts[index].record == nil && !planner.hosts[index].hasOtherKey
+                failures[hosts[index].name] = hosts[index].write(record.text, isFirst: isFirst)
                 if failures[hosts[index].name] == nil {
                     planner.hosts[index] = .init(
                         votes: hosts[index].votes, isWritable: true, record: record)
