@@ -1,4 +1,4 @@
-/// Splits the bytes of a script into lines. It gives a line whole, or refuses it.
+/// Splits the bytes of a script into lines, and gives each one whole or refuses it.
 struct ScriptLines {
     /// The most bytes of a line, without its line feed.
     static let lineBytesMax = 4 << 20
