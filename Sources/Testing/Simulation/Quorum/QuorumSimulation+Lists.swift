@@ -54,7 +54,8 @@ struct ListRoll {
         if random.chance(1, in: 3) { restarts.insert(.restartAll, at: 1) }
         // New servers vote only once they have the data, so a majority of them must get it first.
         let needsAdded = kept.count <= after.count / 2
-        isPatient = needsAdded || random.chance(2, in: 3)
+        // After a shrink, two servers that have not heard the others since their start are a majority.
+        isPatient = needsAdded || added.isEmpty || random.chance(2, in: 3)
         // The removed servers may be the only ones with a write if they are a majority.
         if kept.count <= before.count / 2 { removed = [.keepSurvivors] }
         switch needsAdded || kept.count <= before.count / 2 ? 0 : random.below(4) {
@@ -110,6 +111,9 @@ extension QuorumSimulation {
         for step in roll.steps where failure == nil {
             run(until: now + random.number(0...400_000))
             wait(for: "a crashed server") { insiders.allSatisfy { $0.peer != nil } }
+            if roll.isPatient, canServe {
+                wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
+            }
             trace { "the operator's step: \(step)" }
             switch step {
             case .restart(let host):
@@ -190,6 +194,7 @@ extension QuorumSimulation {
         wait(for: "equal trees") {
             insiders.allSatisfy { server in
                 server.isServing && server.tree == insiders[0].tree
+                    && server.disk.acceptedEpoch == insiders[0].disk.acceptedEpoch
                     && server.peer?.status.lastLogged == server.peer?.status.lastCommitted
             }
         }
