@@ -303,6 +303,12 @@ final class PacketChecker {
         if established.insert(epoch).inserted { highest = max(highest, last) }
     }
 
+    /// Records a leader that is the only voter of its list, and so proposes before any NEWLEADER.
+    func leadsAlone(_ epoch: Epoch, with last: Zxid) {
+        initial[epoch] = last
+        leads(epoch, with: last)
+    }
+
     /// Checks a leader that has delivered all transactions up to `zxid`.
     ///
     /// Without followers a leader commits them without sending a packet.

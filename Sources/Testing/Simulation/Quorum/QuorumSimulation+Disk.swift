@@ -139,7 +139,7 @@ extension QuorumSimulation {
             case .following, .observing:
                 packetChecker.serves(id, delivered: servers[host].tree.last, fail)
             case .leading(let epoch) where servers[host].list?.voters == [id]:
-                packetChecker.leads(epoch, with: servers[host].tree.last)
+                packetChecker.leadsAlone(epoch, with: servers[host].tree.last)
             case .leading, .looking: break
             }
             servers[host].waiting = []
