@@ -16,8 +16,8 @@ from harness.waiting import eventually
 pytestmark = [pytest.mark.ours, pytest.mark.budget(240)]
 
 Aviary = Callable[..., tuple[int, str, str]]
-# The leader has little in memory, and sends a snapshot in place of its log.
-FORGETFUL = {"commitLogCount": 5, "snapshotSizeFactor": -1}
+# The leader sends a snapshot, as it does to a server that has missed much.
+FORGETFUL = {"forceSnapshotSync": "true"}
 
 
 def fill(kazoo: Any, server: Server, word: str, count: int) -> list[str]:

@@ -132,9 +132,10 @@ def test_a_server_replaces_a_tree_that_differs_and_keeps_its_files(make_ensemble
     odd = ensemble[3 if role == "leader" else 1]
     for each in ensemble:
         write_history(each.data / "version-2", b"wrong" if each is odd else b"right")
-    assert ensemble.start(2, 3).wait_ready()[3].mode() == "leader"
-    # With server 1, a majority has one tree. From now on, the odd server may stop serving at any moment.
-    ensemble.start(1).wait_ready()
+    # A session is a write. Without server 1, no majority could contradict the leader's tree then.
+    eventually(ensemble.start(2, 3).ready, 60, "two servers")
+    assert ensemble[3].mode() == "leader"
+    eventually(ensemble.start(1).ready, 60, "three servers")
     client = kazoo(ensemble[2].address)
     eventually(lambda: client.ensure_path("/later"), 60, "a write")
     eventually(lambda: f"They are in {odd.data}/version-2/differing-" in odd.word("mntr"), 60, "the copy")
@@ -145,7 +146,7 @@ def test_a_server_replaces_a_tree_that_differs_and_keeps_its_files(make_ensemble
     for each in ensemble.wait_ready():
         client = kazoo(each.address)
         assert client.get("/a")[0] == b"right" and client.exists("/later")
-        assert ("agree on another tree" in each.log) == (each is odd)
+        assert ("copies the leader's tree" in each.log) == (each is odd)
 
 
 @pytest.mark.parametrize("odd", [None, 1])

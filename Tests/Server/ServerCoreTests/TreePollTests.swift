@@ -17,9 +17,9 @@ struct TreePollTests {
         try disk.writeLog([Self.last])
         let leader = try ScriptedLeader(disk.fileSystem)
         try leader.elect()
-        leader.establish(Epoch(2), last: Self.last)
+        leader.establish(Epoch(1), last: Self.last)
         #expect(leader.replica.isServing)
-        var transaction = Transaction.creation(Zxid(0x2_0000_0001))
+        var transaction = Transaction.creation(Zxid(0x1_0000_0002))
         transaction.digest = TransactionDigest(treeDigest: 1)
         leader.say(.proposal, transaction.header.zxid, transaction.encoded)
         leader.say(.commit, transaction.header.zxid)
@@ -45,16 +45,16 @@ struct TreePollTests {
         let leader = try ScriptedLeader(files)
         try leader.elect()
         leader.offer(Epoch(3))
-        leader.say(.diff, Zxid(0x2_0000_0001))
+        leader.say(.diff, Zxid(0x1_0000_0002))
         leader.offer(Epoch(3))
         #expect(try leader.takePackets().last?.zxid == Zxid.none)
-        leader.say(.snapshot, Zxid(0x2_0000_0001))
+        leader.say(.snapshot, Zxid(0x1_0000_0002))
         leader.send(DatabaseStream.stream([]), on: try #require(leader.link))
         leader.say(.newLeader, Epoch(3).start)
         leader.say(.upToDate, .none)
         let names = try PreparedDisk(files).names
         #expect(leader.replica.isServing)
-        #expect(names.contains("differing-200000001") && !names.contains("rejectedHistory"))
+        #expect(names.contains("differing-100000002") && !names.contains("rejectedHistory"))
     }
 
     @Test func `it does not start standalone with that tree`() throws {
