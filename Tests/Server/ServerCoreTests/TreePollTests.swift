@@ -13,8 +13,7 @@ struct TreePollTests {
     /// Returns a follower that has got a transaction with another digest.
     private func doubting() throws -> ScriptedLeader {
         let disk = try PreparedDisk()
-        try disk.writeSnapshot(.zero)
-        try disk.writeLog([Self.last])
+        try disk.writeSnapshot(Self.last)
         let leader = try ScriptedLeader(disk.fileSystem)
         try leader.elect()
         leader.establish(Epoch(1), last: Self.last)

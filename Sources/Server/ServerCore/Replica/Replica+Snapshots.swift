@@ -86,7 +86,8 @@ extension Replica {
     /// Begins a snapshot for the driver, if this server is up to date.
     package func snapshotWanted(_ now: Moment) {
         self.now = now
-        if hasService { beginSnapshot() }
+        // The files of an observer without a log can have another history than its tree.
+        if hasService, peer?.keepsLog != false { beginSnapshot() }
         settle()
     }
 

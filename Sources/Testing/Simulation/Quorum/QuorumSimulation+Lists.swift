@@ -188,12 +188,12 @@ extension QuorumSimulation {
         wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
     }
 
-    /// Pauses the writes, and acts when all servers have the same ones.
+    /// Pauses the writes, and acts when all servers have the same ones on their disks.
     private func withEqualTrees(_ act: () -> Void) {
         roll?.pausesWrites = true
         wait(for: "equal trees") {
             insiders.allSatisfy { server in
-                server.isServing && server.tree == insiders[0].tree
+                server.isServing && server.tree == insiders[0].tree && server.disk.unsynced.isEmpty
                     && server.disk.acceptedEpoch == insiders[0].disk.acceptedEpoch
                     && server.peer?.status.lastLogged == server.peer?.status.lastCommitted
             }

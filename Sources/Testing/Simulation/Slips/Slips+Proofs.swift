@@ -24,7 +24,9 @@ extension Slips {
         }
     }
 
-    /// The second history is a little longer, so the leader sends only its end. Often one voter is away.
+    /// The second history is a little longer, so the leader sends only its end.
+    ///
+    /// Often one voter is away.
     func outgrowFirstHistory() {
         beginSecondHistory(firstCount: 1, secondCount: 8)
         guard isLeaderAhead(by: 1...15) else { return }
