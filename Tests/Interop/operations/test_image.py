@@ -785,7 +785,9 @@ def test_http_probes_answer_with_status_and_reason(engine):
     eventually(lambda: ask(first, "/livez") == (200, "alive"), 20, "the answer `alive` without a quorum")
     code, reason = ask(first, "/readyz")
     assert code == 503 and "quorum" in reason
-    engine.run(*words, "--hostname", "zoo2", "--network-alias", "zoo2", engine.image)
+    # The first start needs all voters.
+    for name in ("zoo2", "zoo3"):
+        engine.run(*words, "--hostname", name, "--network-alias", name, engine.image)
     eventually(lambda: ask(first, "/readyz")[0] == 200, 20, "the answer `ready` with a quorum")
     assert ask(first, "/readyz")[1] in ("ready: leader", "ready: follower")
 
