@@ -160,7 +160,8 @@ def test_two_releases_share_one_record(machines, launcher, aviary, tmp_path):
     try:
         new.do("attach", spec, "--key", tmp_path / "home/orders/recovery-key")
         new.do("supervise", "--detach")
-        site = eventually((new.folder / "home/orders/begun").read_text, 90, "the new place of the backup")
+        begun = new.folder / "home/orders/begun"
+        site = eventually(lambda: str(new.folder) in (text := begun.read_text()) and text, 90, "the new place of the backup")
         aviary.do("supervise", "--detach")
         for number, (one, other) in enumerate([(new, aviary), (aviary, new)], 1):
             stolen = closed.application(one.do, tmp_path / f"shop{number}")

@@ -41,8 +41,11 @@ def test_list_grows_from_three_to_five_with_one_leader(make_ensemble, old):
             # A new pod needs a moment, in which the old list elects a leader of its own.
             eventually(lambda: "leader" in (ensemble[1].mode(), ensemble[2].mode()), 60, "a leader by the old list")
         restart(ensemble, identity, range(1, 6))
-        ensemble.wait_ready()
-        for server in ensemble:
+        # Apache ZooKeeper and the last release follow no leader that their list lacks, so server 1 may have to wait for its restart.
+        serving = ensemble.servers[1:] if old != "aviary" and identity == 2 else ensemble.servers
+        eventually(lambda serving=serving: all(each.mode() for each in serving) and ensemble.leader(), 60, "one leader")
+        for server in serving:
+            server.wait_serving()
             write(server, f"/step{identity}-by{server.identity}", 1)
             written.add(f"/step{identity}-by{server.identity}-0")
     assert written <= set(assert_equal(ensemble))
