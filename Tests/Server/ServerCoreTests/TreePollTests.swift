@@ -72,6 +72,12 @@ struct TreePollTests {
         #expect(!poll.isInDoubt)
     }
 
+    @Test func `a tree that may be a mixture waits for no majority`() {
+        var poll = TreePoll()
+        _ = poll.differed(at: Zxid(200), mayBeMixed: true, now: 5)
+        #expect(poll.isDue(differsFromLeader: true, now: 5) && poll.isOverdue(now: 5))
+    }
+
     @Test func `a copy that differs at once is kept, and one that differs later waits`() {
         for agreesFirst in [false, true] {
             var poll = TreePoll()

@@ -20,9 +20,11 @@ extension Replica {
 
     /// Disconnects all clients of a learner whose tree differs from the leader's, before they read from it.
     func doubtTree() {
+        // Without marks, the transactions of a DIFF can have continued another history.
+        let mayBeMixed = role == .looking && peer?.historyProof == .unknown
         guard settings.keys.repairsTree, !isPrimary, !settings.server.isOfBackup,
             !Mutant.doubtedTreeServed.isOn,
-            treePoll.differed(at: lastZxid, now: now.monotonicMilliseconds)
+            treePoll.differed(at: lastZxid, mayBeMixed: mayBeMixed, now: now.monotonicMilliseconds)
         else { return }
         giveUpHold(.wrongTree)
         // The role goes on, so the answers to open questions still come.

@@ -51,11 +51,14 @@ struct TreePoll {
     mutating func agreed() { standing = .agreed }
 
     /// Handles a digest of the leader that the tree does not have; returns whether a doubt begins.
-    mutating func differed(at zxid: Zxid, now: Int64) -> Bool {
+    ///
+    /// `mayBeMixed`: then no majority can confirm the tree, because the others may have the same mixture.
+    mutating func differed(at zxid: Zxid, mayBeMixed: Bool = false, now: Int64) -> Bool {
         // The leader's digests do not even fit its own tree.
         if standing == .copied { standing = .kept }
         guard standing == .agreed else { return false }
-        (standing, firstDifference, nextQuestion) = (.doubted(until: nil), zxid, now)
+        standing = .doubted(until: mayBeMixed ? now : nil)
+        (firstDifference, nextQuestion) = (zxid, now)
         return true
     }
 

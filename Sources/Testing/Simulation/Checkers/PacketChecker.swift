@@ -303,6 +303,9 @@ final class PacketChecker {
         if established.insert(epoch).inserted { highest = max(highest, last) }
     }
 
+    /// Records a commit of a leader that is the only voter of its list, and may have no link to tell it on.
+    func commitsAlone(_ zxid: Zxid) { highest = max(highest, zxid) }
+
     /// Records a leader that is the only voter of its list, and so proposes before any NEWLEADER.
     func leadsAlone(_ epoch: Epoch, with last: Zxid) {
         initial[epoch] = last

@@ -127,6 +127,8 @@ extension QuorumSimulation {
             servers[host].apply(proposal)
             if servers[host].peer?.status.leader != id {
                 packetChecker.delivers(id, proposal.zxid, fail)
+            } else if servers[host].list?.voters == [id] {
+                packetChecker.commitsAlone(proposal.zxid)
             }
             if case .leading(let epoch) = servers[host].role, epoch == proposal.zxid.epoch {
                 checker.committed(proposal, by: servers[host].list ?? membership, servers, fail)

@@ -18,7 +18,7 @@ extension Slips {
                 ensemble.fail("S28: server \(server.id) leads with a history that it has rejected")
             }
             // Without marks, a learner logs the other history before the digests show it.
-            guard hasMarks, !hasRunAlone else { return }
+            if !isKnown, !hasMarks || hasRunAlone { return witness.accept(replica.treeDigest) }
         }
         if !isKnown { ensemble.fail("S27: server \(server.id) serves a mixture of two histories") }
     }

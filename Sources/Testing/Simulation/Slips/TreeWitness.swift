@@ -14,6 +14,9 @@ struct TreeWitness {
         }
     }
 
+    /// Takes the tree of a leader that could not know better; its learners copy it.
+    mutating func accept(_ digest: UInt64) { digests.insert(digest) }
+
     /// Returns whether some history has had a tree; each one begins with the tree of a new server.
     mutating func knows(_ digest: UInt64, after zxid: Zxid) -> Bool {
         if zxid == .zero { digests.insert(digest) }
