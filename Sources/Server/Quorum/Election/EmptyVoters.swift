@@ -18,6 +18,8 @@ package struct EmptyVoters: Equatable, Sendable {
 extension QuorumPeer {
     /// The servers of such an election; nil in every other state.
     package var emptyVoters: EmptyVoters? {
+        // A server that has rejected its history must not be offered as the one to continue with.
+        guard !context.health.hasWrongTree else { return nil }
         guard activity == .electing, election.leaderOfOthers(context) == nil else { return nil }
         let me = settings.myID
         let running = election.lookers.intersection(election.lastOfLookers.keys).union([me])
