@@ -32,7 +32,11 @@ package struct EnsembleHome: Sendable {
     /// The home of a process without `HOME`, such as a service; /tmp only if it has ensembles already.
     private static var homeOfAccount: String {
         let user = OwnProcess.effectiveUser
-        if FileStatus("/tmp/.local/state/aviary")?.owner == user { return "/tmp" }
+        // Another user could have made these folders, or a link to a folder of this user.
+        let isOwn = ["", "/state", "/state/aviary"].allSatisfy {
+            FileStatus("/tmp/.local" + $0, followingLink: false)?.owner == user
+        }
+        if isOwn { return "/tmp" }
         return UserAccount(id: user)?.home ?? ""
     }
 
