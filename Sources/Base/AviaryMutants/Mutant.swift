@@ -40,6 +40,10 @@ package enum Mutant: String, CaseIterable, Sendable {
     case rivalListIgnored
     /// An election needs no majority of the last leader's member list.
     case lastListForgotten
+    /// A member list stops counting with its holders, although they have had a later leader.
+    case rivalEpochForgotten
+    /// A server knows no other member list after a restart.
+    case storedListsIgnored
     /// Servers without data count as holders of their member list.
     case emptyHoldersCount
     /// A server follows a leader with another member list only on the word of its own majority.

@@ -31,6 +31,8 @@ package enum QuorumEffect: Equatable, Sendable {
     case persistFirstEpoch(Epoch)
     /// Writes the founding of the history; durable when the effect completes.
     case persistFounding(Founding)
+    /// Writes the fixed member lists that count after a restart; durable when the effect completes.
+    case persistMemberLists([UInt8])
     /// Appends proposals to the log in this order, without waiting for the disk. `logged(through:)`
     /// reports when they are durable.
     case append([Proposal])

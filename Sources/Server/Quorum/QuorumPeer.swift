@@ -1,5 +1,6 @@
 import AviaryMutants
 package import AviaryRecords
+import Configuration
 
 /// One server's part in the ensemble: it takes part in elections, then leads or follows, and starts
 /// over when that role ends.
@@ -39,6 +40,8 @@ package struct QuorumPeer {
     /// The configuration in the last notification, as bytes and decoded; `membership` is nil if
     /// this server cannot read it.
     var lastTold: (text: [UInt8], membership: Membership?)?
+    /// The member lists that the disk had at the start.
+    private let storedLists: [UInt8]
 
     /// The settings that the peer was made with.
     package var settings: QuorumSettings { context.settings }
@@ -57,6 +60,7 @@ package struct QuorumPeer {
             membership: membership, lastSeen: lastSeen, isReadable: isReadable)
         self.election = Election(me: settings.myID)
         self.mesh = ElectionMesh(me: settings.myID)
+        self.storedLists = history.memberLists
         context.health.hasWrongTree = history.isRejected && !Mutant.rejectionForgotten.isOn
     }
 
@@ -69,6 +73,14 @@ package struct QuorumPeer {
             let reason =
                 "the log has a membership change that this server cannot read: \(change)."
                 + " \(PeerContext.unreadableAdvice)"
+            return context.effects.add(.fatal(code: 1, reason: reason))
+        }
+        do {
+            try recallLists(storedLists)
+        } catch {
+            let reason =
+                "the file version-2/memberLists in dataDir is damaged: \(error.message)."
+                + " Copy it from another server of the ensemble"
             return context.effects.add(.fatal(code: 1, reason: reason))
         }
         look()

@@ -187,6 +187,8 @@ package struct QuorumHistory: Equatable, Sendable {
     package var marks: EpochMarks?
     /// Whether this server has found that the others have another history or tree, and has no copy yet.
     package var isRejected = false
+    /// The content of the last `persistMemberLists`.
+    package var memberLists: [UInt8] = []
 
     /// Makes the history of a disk.
     package init(

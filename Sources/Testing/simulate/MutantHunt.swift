@@ -89,7 +89,7 @@ struct MutantHunt {
         fileprivate var isOfLists: Bool {
             [
                 .rivalListIgnored, .lastListForgotten, .emptyHoldersCount, .otherListNotFollowed,
-                .removedServersAwaited,
+                .removedServersAwaited, .rivalEpochForgotten, .storedListsIgnored,
             ].contains(self)
         }
 

@@ -2,6 +2,7 @@
 
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Testing
 
 @testable import Quorum
@@ -38,4 +39,46 @@ func `a server whose own line has a wildcard gets its address from another list`
     for server in order { lists.mayGovern(list(of: 5, wildcardFor: server), own: list(of: 3)) }
     _ = lists.update(own: list(of: 3))
     #expect(lists.others.map { $0.member(ServerID(5))?.election.host } == [ByteString("host5")])
+}
+
+@Test func `a stored list counts, but its addresses are neither dialed nor passed on`() {
+    var lists = MemberLists(stored: [list(of: 5)])
+    _ = lists.update(own: list(of: 3))
+    #expect(lists.others == [list(of: 5)])
+    #expect(lists.outsiders.isEmpty && lists.member(ServerID(5)) == nil)
+    #expect(lists.passedOn(own: list(of: 3)).isEmpty)
+}
+
+@Test func `a stored list that needs removed servers counts only once one of them calls`() {
+    var lists = MemberLists(stored: [list(of: 5)])
+    _ = lists.update(own: list(of: 2))
+    #expect(lists.others.isEmpty)
+    lists.heard(list(of: 5), of: ServerID(3), hasData: true, own: list(of: 2))
+    _ = lists.update(own: list(of: 2))
+    #expect(lists.others == [list(of: 5)])
+}
+
+@Test func `only a leader with another list causes a write`() {
+    var lists = MemberLists(stored: [list(of: 3)])
+    for (count, written) in [(3, nil), (5, [list(of: 5)]), (5, nil)] {
+        lists.established(by: list(of: count))
+        _ = lists.update(own: list(of: 5))
+        #expect(lists.takeUnstored() == written)
+    }
+}
+
+@Test func `the file keeps the quorums of each list, and no address`() throws {
+    let lines = "server.1=a b:1:2,server.2=c:1:2,server.3=d:1:2:observer,group.1=1:2:3,weight.2=5"
+    let weighted = try Membership(text: Array(lines.replacing(",", with: "\n").utf8))
+    let text = StoredLists.text(of: [list(of: 3), weighted])
+    #expect(text.starts(with: "server.1 server.2 server.3\nserver.1 server.2 group.1=".utf8))
+    let read = try StoredLists.lists(in: text, own: list(of: 3))
+    try #require(read.count == 2)
+    #expect(read[0] == list(of: 3) && read[1].hasSameQuorums(as: weighted))
+}
+
+@Test func `a damaged file is no empty one`() {
+    #expect(throws: MembershipProblem.self) {
+        try StoredLists.lists(in: Array("server.1 serwer.2\n".utf8), own: list(of: 3))
+    }
 }

@@ -80,6 +80,7 @@ extension Scenario {
         case .persistCurrentEpoch(let epoch):
             note(host, "enters epoch \(epoch)")
             servers[host].disk.persistCurrent(epoch)
+        case .persistMemberLists(let text): servers[host].disk.memberLists = text
         case .persistFirstEpoch(let epoch):
             note(host, "notes the recovery with epoch \(epoch)")
             servers[host].disk.firstEpoch = epoch

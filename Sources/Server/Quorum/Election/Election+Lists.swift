@@ -61,6 +61,7 @@ extension PeerContext {
         let list = list.flatMap { $0.version == committed.version && $0.isVoter(server) ? $0 : nil }
         let hasData =
             notification.state != .looking || notification.zxid > .zero || notification.epoch > 0
+        if notification.epoch > Int64(history.currentEpoch.rawValue) { lists.heardLaterEpoch() }
         lists.heard(list, of: server, hasData: hasData, own: committed)
         guard let list else { return }
         // A leader that this server cannot ask probably has the list of its follower.
@@ -98,13 +99,25 @@ extension Election {
 }
 
 extension QuorumPeer {
+    /// Whether this server is a member of an ensemble with a fixed list.
+    private var comparesLists: Bool {
+        !settings.reconfigEnabled && !context.isBackup(settings.myID)
+    }
+
+    /// Takes the lists that this server has stored before its restart.
+    mutating func recallLists(_ text: [UInt8]) throws(MembershipProblem) {
+        guard comparesLists else { return }
+        context.lists = MemberLists(stored: try StoredLists.lists(in: text, own: context.committed))
+        _ = context.lists.update(own: context.committed)
+    }
+
     /// Handles the list in a notification, before the election counts its vote.
     mutating func compareLists(
         _ list: Membership?, _ notification: Notification, from server: ServerID
     ) {
-        guard !settings.reconfigEnabled, !context.isBackup(server),
-            !context.isBackup(settings.myID), !context.lacksCommits(notification)
-        else { return }
+        guard comparesLists, !context.isBackup(server), !context.lacksCommits(notification) else {
+            return
+        }
         context.hear(list, notification, from: server)
         if context.lists.outsiders[server] != nil { listReports.heard.insert(server) }
         if let list = context.lists.list(of: server), list.voters != context.committed.voters,
@@ -130,7 +143,7 @@ extension QuorumPeer {
     /// Replaces the lists of earlier leaders by that of the one that is established now.
     mutating func closeLists() {
         // A reconfig changes the list by a commit, and the former one ends with it.
-        guard !settings.reconfigEnabled else { return context.lists.established(by: nil) }
+        guard comparesLists else { return context.lists.established(by: nil) }
         let chosen = election.current.leader
         context.lists.established(
             by: chosen == settings.myID ? context.committed : context.lists.list(of: chosen))
@@ -138,9 +151,13 @@ extension QuorumPeer {
         recountLists()
     }
 
-    /// Begins the election again if other lists count now, because they have other voters.
+    /// Stores the lists, and begins the election again if other ones count now.
     private mutating func recountLists() {
-        guard context.lists.update(own: context.committed), activity == .electing else { return }
+        let hasChanged = context.lists.update(own: context.committed)
+        if let lists = context.lists.takeUnstored() {
+            context.effects.add(.persistMemberLists(StoredLists.text(of: lists)))
+        }
+        guard hasChanged, activity == .electing else { return }
         let unreachable = election.unreachable
         election.look(context)
         election.unreachable = unreachable

@@ -57,7 +57,7 @@ extension PeerContext {
     /// else of another fixed list that counts.
     func member(_ server: ServerID) -> Member? {
         committed.member(server) ?? lastSeen.member(server) ?? reported?.member(server)
-            ?? lists.others.lazy.compactMap { $0.member(server) }.first
+            ?? lists.member(server)
     }
 
     /// All voters of the configuration in force, of the proposed and the reported one, and of
@@ -68,7 +68,9 @@ extension PeerContext {
         if let reported, reported.version > max(committed.version, lastSeen.version) {
             voters.formUnion(reported.voters)
         }
-        for list in lists.others { voters.formUnion(list.voters) }
+        for list in lists.others {
+            voters.formUnion(list.voters.filter { lists.outsiders[$0] != nil })
+        }
         return voters.sorted()
     }
 }

@@ -9,9 +9,12 @@ import Configuration
 ///
 /// - A list counts if its holders with data are a quorum of it, because they could elect by themselves.
 /// - The list of the last leader counts until the next leader is established, because only its quorums
-///   are sure to have all commits. Notifications pass it on, so it survives one restart after the other.
+///   are sure to have all commits. Notifications pass it on.
+/// - When another server shows a later epoch, each list that counts may have had that epoch's leader.
 /// - A list does not count if it has no quorum without servers that cannot be reached and that this
 ///   server's own list lacks. The operator has given those up.
+///
+/// A server stores these lists, so they also count after all servers have restarted (`StoredLists`).
 ///
 /// No server must know which list is the newer one. While all lists have the same voters, none counts.
 struct MemberLists {
@@ -39,6 +42,21 @@ struct MemberLists {
     private(set) var outsiders: [ServerID: Member] = [:]
     /// The outsiders that were not heard since a dial has failed.
     private var gone: Set<ServerID> = []
+    /// The lists on disk.
+    private var stored: [Membership] = []
+
+    /// Begins with the lists on disk.
+    init(stored: [Membership] = []) {
+        self.stored = stored
+        if !Mutant.storedListsIgnored.isOn { governing = stored }
+    }
+
+    /// Returns a member of a list that counts, if a running server has told its address.
+    func member(_ server: ServerID) -> Member? {
+        others.lazy.compactMap { $0.member(server) }.first {
+            $0.role != .participant || outsiders[server] != nil
+        }
+    }
 
     /// Returns the list of a server that was heard as a voter of it.
     func list(of server: ServerID) -> Membership? { holders[server]?.list }
@@ -57,8 +75,16 @@ struct MemberLists {
     /// Records a list by which a leader may have committed.
     mutating func mayGovern(_ list: Membership, own: Membership) {
         guard isOpen, governing.count < MemberLists.listCountMax else { return }
-        if !governing.contains(where: list.hasSameQuorums) { governing.append(list) }
+        governing = (governing + [list]).withDistinctQuorums
         noteOutsiders(of: list, own: own)
+    }
+
+    /// Handles a server with a later epoch than this one's.
+    ///
+    /// The holders of another list may have committed in that epoch. They may restart with this server's
+    /// list afterwards, so their list must count until the next leader is established.
+    mutating func heardLaterEpoch() {
+        if !Mutant.rivalEpochForgotten.isOn { governing = needed }
     }
 
     /// Handles an established leader: a quorum of its list has all commits now.
@@ -83,16 +109,21 @@ struct MemberLists {
             }
         }
         var counting: [Membership] = []
-        for var list in found where !(counting + [own]).contains(where: list.hasSameQuorums) {
-            guard QuorumSystem(list).contains(list.voters.filter { !gone.contains($0) }) else {
-                continue
-            }
+        for var list in found.withDistinctQuorums where !list.hasSameQuorums(as: own) {
+            let present = list.voters.filter { isKnown($0, own: own) && !gone.contains($0) }
+            guard QuorumSystem(list).contains(present) else { continue }
             list.members = list.members.map { outsiders[$0.id] ?? $0 }
             counting.append(list)
         }
         defer { others = counting }
-        return counting.count != others.count
-            || !counting.allSatisfy { others.contains(where: $0.hasSameQuorums) }
+        return !counting.hasSameQuorums(as: others)
+    }
+
+    /// Returns the lists that a restart needs, if the disk has other ones; the caller stores them.
+    mutating func takeUnstored() -> [Membership]? {
+        guard !needed.hasSameQuorums(as: stored) else { return nil }
+        stored = needed
+        return stored
     }
 
     /// Returns the lists that a notification passes on.
@@ -100,7 +131,18 @@ struct MemberLists {
         let isOwnNeeded =
             governing.contains(where: own.hasSameQuorums)
             && holders.values.contains { !$0.list.hasSameQuorums(as: own) }
-        return isOwnNeeded ? others + [own] : others
+        let known = others.filter { $0.voters.allSatisfy { isKnown($0, own: own) } }
+        return isOwnNeeded ? known + [own] : known
+    }
+
+    /// The lists by which a leader may have committed, or could commit now.
+    private var needed: [Membership] {
+        Array((governing + others).withDistinctQuorums.prefix(MemberLists.listCountMax))
+    }
+
+    /// Returns whether this server has the address of a voter.
+    private func isKnown(_ voter: ServerID, own: Membership) -> Bool {
+        own.isVoter(voter) || outsiders[voter] != nil
     }
 
     private func isHeldByQuorum(_ list: Membership) -> Bool {
@@ -122,5 +164,17 @@ extension Membership {
     /// Returns whether both lists have the same quorums; addresses and observers may differ.
     func hasSameQuorums(as other: Membership) -> Bool {
         voters == other.voters && groups == other.groups && weights == other.weights
+    }
+}
+
+extension [Membership] {
+    /// The first of each group of lists with the same quorums.
+    fileprivate var withDistinctQuorums: [Membership] {
+        reduce(into: []) { if !$0.contains(where: $1.hasSameQuorums) { $0.append($1) } }
+    }
+
+    /// Compares two arrays of distinct lists, in any order.
+    fileprivate func hasSameQuorums(as other: [Membership]) -> Bool {
+        count == other.count && allSatisfy { other.contains(where: $0.hasSameQuorums) }
     }
 }

@@ -147,6 +147,7 @@ extension Replica {
             acceptedEpoch: epochs.accepted, currentEpoch: epochs.current)
         (history.committed, history.marks) = (report.committed, database.recoveredMarks)
         history.isRejected = former.label != nil && history.lastLogged != .none
+        if !isFresh { history.memberLists = try disk.memberLists() }
         let origin = try disk.origin()
         (history.firstEpoch, history.lowestNextEpoch) = (origin.first, origin.next)
         if report.needsEpochOfClock {

@@ -148,6 +148,7 @@ extension Replica {
         case .persistCurrentEpoch(let epoch): try disk.persist(currentEpoch: epoch)
         case .persistFirstEpoch(let epoch): try disk.persist(firstEpoch: epoch)
         case .persistFounding(let founding): try disk.persist(founding)
+        case .persistMemberLists(let text): try disk.persist(memberLists: text)
         case .append(let proposals):
             if !isPrimary {
                 // An observer gets only commits.

@@ -45,8 +45,12 @@ package protocol ReplicaDisk: AnyObject {
     func persist(currentEpoch: Epoch) throws(StorageError)
     func persist(firstEpoch: Epoch) throws(StorageError)
     func persist(_ founding: Founding) throws(StorageError)
+    func persist(memberLists: [UInt8]) throws(StorageError)
     func persist(_ marks: EpochMarksFile.Content) throws(StorageError)
     func persist(rejection: FormerHistory.Label) throws(StorageError)
+
+    /// Returns the content of the last `persist(memberLists:)`; empty if there was none.
+    func memberLists() throws(StorageError) -> [UInt8]
 
     /// Starts a new log file with the next entry, after everything queued.
     func rollLog()

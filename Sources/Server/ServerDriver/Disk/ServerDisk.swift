@@ -132,6 +132,14 @@ final class ServerDisk: ReplicaDisk {
         try FoundingFile(directories, in: fileSystem).write(founding)
     }
 
+    func memberLists() throws(StorageError) -> [UInt8] {
+        try MemberListsFile(directories, in: fileSystem).read()
+    }
+
+    func persist(memberLists: [UInt8]) throws(StorageError) {
+        try MemberListsFile(directories, in: fileSystem).write(memberLists)
+    }
+
     func persist(currentEpoch: Epoch) throws(StorageError) {
         try epochs.writeCurrent(currentEpoch)
     }

@@ -205,6 +205,16 @@ final class SimulatedReplicaDisk: ReplicaDisk {
         try FoundingFile(directories, in: fileSystem).write(founding)
     }
 
+    func memberLists() throws(StorageError) -> [UInt8] {
+        try MemberListsFile(directories, in: fileSystem).read()
+    }
+
+    func persist(memberLists: [UInt8]) throws(StorageError) {
+        fileSystem.activity = .promising
+        defer { fileSystem.activity = nil }
+        try MemberListsFile(directories, in: fileSystem).write(memberLists)
+    }
+
     func persist(currentEpoch: Epoch) throws(StorageError) {
         fileSystem.activity = .promising
         defer { fileSystem.activity = nil }

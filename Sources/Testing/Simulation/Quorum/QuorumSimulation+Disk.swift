@@ -17,6 +17,7 @@ extension QuorumSimulation {
         case .persistFirstEpoch(let epoch):
             servers[host].disk.firstEpoch = epoch
         case .persistFounding(let founding): servers[host].disk.founding = founding
+        case .persistMemberLists(let text): servers[host].disk.memberLists = text
         case .append(let proposals):
             servers[host].disk.append(proposals)
             checker.appended(id, servers[host].disk, fail)

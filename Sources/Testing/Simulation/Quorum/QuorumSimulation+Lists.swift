@@ -17,7 +17,7 @@ struct ListRoll {
         case keepSurvivors
         /// Starts all new servers at once; they are slow to get the data.
         case addAll
-        /// Ends all faults and restarts all servers at once, each with the list that it has.
+        /// Stops all servers at once, and starts each with the list that it has.
         case restartAll
     }
 
@@ -68,6 +68,11 @@ struct ListRoll {
             steps = restarts + removed
         }
     }
+
+    /// Whether the servers of the new list are a majority of the old one.
+    ///
+    /// Otherwise the operator must see to it that they have all writes.
+    var keepsMajority: Bool { old.isMajority(Set(new.voters)) }
 
     /// All servers of both lists.
     var members: [Member] { old.members + new.members.filter { old.member($0.id) == nil } }
@@ -154,38 +159,63 @@ extension QuorumSimulation {
         wait(for: "the new servers") { added.allSatisfy { servers[$0].isServing } }
     }
 
-    /// No server remembers the last leader's list afterwards.
+    /// Afterwards, only the disks know the last leader's list.
     private func restartAll(_ roll: ListRoll) {
         guard canServe else { return }
-        heal()
-        withEqualTrees {
-            let running = servers.indices.filter { !servers[$0].isSwitchedOff }
-            for host in running { switchOff(host) }
-            run(until: now + 2_500_000)
-            for host in running { switchOn(host, with: servers[host].list) }
+        let running = servers.indices.filter { !servers[$0].isSwitchedOff }
+        if roll.keepsMajority {
+            // A few servers fall behind, and then they are the first to return.
+            let first = running.filter { servers[$0].list == roll.new || random.chance(1, in: 4) }
+            for host in first { servers[host].stoppedUntil = now + 300_000 }
+            run(until: now + 200_000)
+            restart(running, first: first)
+        } else {
+            heal()
+            withEqualTrees { restart(running, first: running) }
         }
         wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
-        if roll.old.voters.allSatisfy(roll.new.isVoter) { isolateHolders(of: roll.old) }
+        if roll.old.voters.allSatisfy(roll.new.isVoter) { isolateHolders(of: roll) }
     }
 
-    /// Restarts the servers with this list behind a partition, so that they know of no other list.
+    private func restart(_ hosts: [Int], first: [Int]) {
+        for host in hosts { switchOff(host) }
+        run(until: now + 2_500_000)
+        for host in first { switchOn(host, with: servers[host].list) }
+        guard first != hosts else { return }
+        run(until: now + 1_000_000)
+        for host in hosts where !first.contains(host) { switchOn(host, with: servers[host].list) }
+    }
+
+    /// Restarts the servers with the old list behind a partition, where they hear of no other list.
     ///
-    /// They elect as Apache ZooKeeper does, and only the other side can prevent a second leader.
-    private func isolateHolders(of list: Membership) {
+    /// They can elect as Apache ZooKeeper does, and only the other side can prevent a second leader.
+    /// Sometimes one of them gets the new list before the partition ends.
+    private func isolateHolders(of roll: ListRoll) {
         let holders = servers.indices.filter {
-            servers[$0].list == list && !servers[$0].isSwitchedOff
+            servers[$0].list == roll.old && !servers[$0].isSwitchedOff
         }
-        for host in holders {
-            switchOff(host)
-            for other in servers.indices where !holders.contains(other) {
+        isolate(holders)
+        for host in holders { switchOff(host) }
+        for host in holders { switchOn(host, with: roll.old) }
+        run(until: now + random.number(200_000...1_000_000))
+        if let last = holders.last, random.chance(1, in: 2) {
+            switchOff(last)
+            heal()
+            isolate(holders.dropLast())
+            switchOn(last, with: roll.new)
+            run(until: now + 500_000)
+        }
+        heal()
+        wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
+    }
+
+    private func isolate(_ hosts: [Int]) {
+        for host in hosts {
+            for other in servers.indices where !hosts.contains(other) {
                 network.block(from: host, to: other)
                 network.block(from: other, to: host)
             }
         }
-        for host in holders { switchOn(host, with: list) }
-        run(until: now + 1_000_000)
-        heal()
-        wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
     }
 
     /// Pauses the writes, and acts when all servers have the same ones on their disks.
@@ -227,8 +257,8 @@ extension QuorumSimulation {
 
     /// Whether a fault may crash the leader now.
     ///
-    /// Servers keep other lists only in memory, so a roll has no two servers down at once.
+    /// If the list shrinks to a minority, its servers take a crashed one for a removed one.
     var mayCrashLeader: Bool {
-        roll == nil || servers.allSatisfy(\.isServing)
+        roll?.keepsMajority != false || servers.allSatisfy(\.isServing)
     }
 }

@@ -12,6 +12,7 @@ struct ToyDisk {
     /// The epoch with which the ensemble was recovered; zero if it never was.
     var firstEpoch = Epoch.zero
     var founding = Founding.unknown
+    var memberLists: [UInt8] = []
     /// Durable snapshots, in the order of their zxids.
     private(set) var snapshots: [(zxid: Zxid, tree: ToyTree)] = []
     /// Durable entries of the log.
@@ -61,7 +62,7 @@ struct ToyDisk {
         var history = QuorumHistory(
             lastLogged: last, committedLog: Array(replayed.suffix(recentMax)),
             acceptedEpoch: acceptedEpoch, currentEpoch: currentEpoch)
-        history.firstEpoch = firstEpoch
+        (history.firstEpoch, history.memberLists) = (firstEpoch, memberLists)
         return (tree, history)
     }
 
