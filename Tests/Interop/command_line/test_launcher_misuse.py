@@ -1,6 +1,7 @@
 """Wrong input: the exit code shows the kind of error. The message says what is wrong, where, and what to type next."""
 import os
 import pathlib
+import pwd
 import shutil
 import socket
 import subprocess
@@ -118,3 +119,18 @@ def test_up_reports_a_read_only_home_folder():
                              env={"AVIARY_HOME": home, "PATH": os.environ["PATH"]}, capture_output=True, timeout=30)
         assert ran.returncode == 1
         assert "Permission denied" in ran.stderr and f"ls -ld {home}" in ran.stderr
+
+
+def test_without_the_variable_home_the_account_names_the_folder(aviary):
+    for name in ("HOME", "AVIARY_HOME", "XDG_STATE_HOME"):
+        aviary.environment.pop(name, None)
+    code, _, err = aviary("status", "--ensemble", "absent-from-every-home")
+    assert code and f"{pwd.getpwuid(os.geteuid()).pw_dir}/.local/state/aviary" in err, err
+
+
+def test_a_shared_password_that_cannot_be_read_is_not_replaced(aviary, tmp_path):
+    password = tmp_path / "credential"
+    password.symlink_to(password)
+    aviary.environment["AVIARY_SHARED_DIR"] = str(tmp_path)
+    code, _, err = aviary("entrypoint", "true")
+    assert code and f"{password} cannot be opened" in err and password.is_symlink(), err

@@ -2,6 +2,7 @@
 import json
 import signal
 import subprocess
+import time
 
 import pytest
 from conformance import zkwire
@@ -149,3 +150,20 @@ def test_a_signal_lets_a_server_read_its_file(server, kazoo):
     with pytest.raises(zkwire.Disconnected):
         server.session()
     assert client.exists("/")
+
+
+def test_a_reload_waits_for_logins_that_it_cannot_read(site, kazoo):
+    site.do("up", site.spec(), "--detach")
+    folder = site.folder / "home/live/1"
+    logins, request = folder / "reload.jaas", folder / "reload.request"
+    (folder / "next").mkdir()
+    logins.symlink_to("next")
+    (folder / "wanted").write_text((folder / "zoo.cfg").read_text())
+    (folder / "wanted").rename(request)
+    # The server looks for a request five times a second. One that is gone would mean success.
+    time.sleep(1)
+    assert request.exists()
+    site.users("bob")
+    site.logins.rename(logins)
+    eventually(lambda: not request.exists(), 30, "the reload")
+    assert kazoo(site.addresses().split(",")[0], **login("bob")).exists("/")

@@ -84,3 +84,32 @@ def test_shrunk_list_follows_a_removed_leader_until_it_stops(make_ensemble):
     # The old list counts no more: two of three are enough.
     ensemble.leader().stop()
     write(ensemble.wait_ready().running[0], "/afterwards", 1)
+
+
+def test_the_old_list_counts_after_all_servers_have_stopped(make_ensemble):
+    ensemble = three_of_five(make_ensemble)
+    for identity in (3, 4, 5):
+        ensemble[identity].stop()
+    eventually(lambda: "leader" in (ensemble[1].mode(), ensemble[2].mode()), 60, "a leader by the old list")
+    write(ensemble[1].wait_serving(), "/only-on-two", 1)
+    for identity in (1, 2):
+        ensemble[identity].kill()
+    for identity in (3, 4, 5):
+        restart(ensemble, identity, range(1, 6))
+    eventually(lambda: "waits for a majority of the voters 1, 2, 3" in ensemble[3].log, 60, "the reason for the wait")
+    assert all(refuses_clients(server) for server in ensemble.running)
+    restart(ensemble, 1, range(1, 6))
+    assert "/only-on-two-0" in assert_equal(ensemble.wait_ready())
+
+
+def test_a_damaged_file_of_lists_stops_the_start_until_it_is_copied(make_ensemble):
+    ensemble = make_ensemble(3).start_led_by(3)
+    damaged, sound = (ensemble[identity].data / "version-2/memberLists" for identity in (1, 2))
+    ensemble[1].stop()
+    assert damaged.read_text() == "server.1 server.2 server.3\n"
+    damaged.write_text("server.1 serwer.2\n")
+    ensemble[1].start()
+    eventually(lambda: "memberLists in dataDir is damaged" in ensemble[1].log, 60, "the refusal")
+    ensemble[1].kill()
+    damaged.write_text(sound.read_text())
+    ensemble[1].start().wait_serving()

@@ -1,4 +1,4 @@
-// A purge that does not name its ensemble: what it keeps, how that comes back, and when it expires.
+// A purge: what it keeps, how that comes back, and when it expires.
 
 import AviaryRecords
 import Messages
@@ -147,4 +147,12 @@ private final class Site {
         "\($0) \(LauncherFile.firstLine("\(site.folder.removedPath)/\($0)/data/version-2/log.1") ?? "")"
     }
     #expect(logs == ["1-a first", "1-a-2 second"])
+}
+
+@Test func `the note of a purged ensemble is not deleted while its folder is there`() throws {
+    let site = Site()
+    let kept = try site.purge(site.begin("old"))
+    #expect(throws: LauncherError.self) { try kept.forget() }
+    try site.undo(kept)
+    #expect(site.logs == ["old", "old"])
 }

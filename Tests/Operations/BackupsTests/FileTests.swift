@@ -3,6 +3,7 @@
 import AviaryJute
 import AviaryRecords
 import DataHistory
+import Foundation
 import ServerHosts
 import Simulation
 import Specs
@@ -226,6 +227,11 @@ func `a moment is found in its part, and no gap is bridged`(
     #expect(try files.part.hasSuffix("history-2"))
     #expect(try !files.write(ensemble("e.2", after: ["e.1"])))
     #expect(throws: (any Error).self) { try files.write(ensemble("e.1")) }
+    // An owner that cannot be read is not taken for none.
+    let owner = disk.path + "/observer/ensemble"
+    try disk.fileSystem.remove(owner)
+    try FileManager.default.createSymbolicLink(atPath: owner, withDestinationPath: owner)
+    #expect(throws: StorageError.self) { try files.write(ensemble("e.3")) }
 }
 
 @Test func `a damaged log is not blamed on the snapshot before it`() throws {
