@@ -44,6 +44,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case rivalEpochForgotten
     /// A server knows no other member list after a restart.
     case storedListsIgnored
+    /// A member list stops counting although servers that were not heard may still have it.
+    case silentHolderIgnored
     /// Servers without data count as holders of their member list.
     case emptyHoldersCount
     /// A server follows a leader with another member list only on the word of its own majority.

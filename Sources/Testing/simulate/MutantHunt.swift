@@ -90,6 +90,7 @@ struct MutantHunt {
             [
                 .rivalListIgnored, .lastListForgotten, .emptyHoldersCount, .otherListNotFollowed,
                 .removedServersAwaited, .rivalEpochForgotten, .storedListsIgnored,
+                .silentHolderIgnored,
             ].contains(self)
         }
 

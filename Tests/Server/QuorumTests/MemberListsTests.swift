@@ -16,6 +16,7 @@ private func list(of count: Int, wildcardFor own: Int? = nil) -> Membership {
 @Test func `a list counts from when its holders with data are a majority of it`() {
     var lists = MemberLists()
     let (own, other) = (list(of: 3), list(of: 5))
+    for server in own.voters { lists.heard(own, of: server, hasData: true, own: own) }
     for (server, hasData, counts) in [
         (5, true, false), (4, false, false), (3, true, false), (4, true, true), (5, false, false),
     ] {
@@ -80,5 +81,17 @@ func `a server whose own line has a wildcard gets its address from another list`
 @Test func `a damaged file is no empty one`() {
     #expect(throws: MembershipProblem.self) {
         try StoredLists.lists(in: Array("server.1 serwer.2\n".utf8), own: list(of: 3))
+    }
+}
+
+@Test func `a list that has counted keeps its voters until they show another list`() {
+    var lists = MemberLists(stored: [list(of: 3)])
+    let own = list(of: 7)
+    _ = lists.update(own: own)
+    lists.established(by: own)
+    for (server, counts) in [(3, true), (2, false)] {
+        lists.heard(own, of: ServerID(Int64(server)), hasData: true, own: own)
+        _ = lists.update(own: own)
+        #expect(lists.others == (counts ? [list(of: 3)] : []))
     }
 }

@@ -108,6 +108,8 @@ extension QuorumPeer {
     mutating func recallLists(_ text: [UInt8]) throws(MembershipProblem) {
         guard comparesLists else { return }
         context.lists = MemberLists(stored: try StoredLists.lists(in: text, own: context.committed))
+        context.lists.heard(
+            context.committed, of: settings.myID, hasData: true, own: context.committed)
         _ = context.lists.update(own: context.committed)
     }
 

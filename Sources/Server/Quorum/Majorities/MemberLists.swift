@@ -8,6 +8,7 @@ import Configuration
 /// 3, 4 and 5 are one of five. So a quorum must also be a quorum of each other list that counts:
 ///
 /// - A list counts if its holders with data are a quorum of it, because they could elect by themselves.
+///   Once it counts, each of its voters is a holder until it has shown another list.
 /// - The list of the last leader counts until the next leader is established, because only its quorums
 ///   are sure to have all commits. Notifications pass it on.
 /// - When another server shows a later epoch, each list that counts may have had that epoch's leader.
@@ -104,14 +105,13 @@ struct MemberLists {
     mutating func update(own: Membership) -> Bool {
         var found = Mutant.lastListForgotten.isOn ? [] : governing
         if !Mutant.rivalListIgnored.isOn {
-            found += holders.keys.sorted().compactMap { holders[$0]?.list }.filter { list in
-                !list.hasSameQuorums(as: own) && isHeldByQuorum(list)
+            found += (holders.keys.sorted().compactMap { holders[$0]?.list } + others).filter {
+                !$0.hasSameQuorums(as: own) && isHeldByQuorum($0, own: own)
             }
         }
         var counting: [Membership] = []
         for var list in found.withDistinctQuorums where !list.hasSameQuorums(as: own) {
-            let present = list.voters.filter { isKnown($0, own: own) && !gone.contains($0) }
-            guard QuorumSystem(list).contains(present) else { continue }
+            guard QuorumSystem(list).contains(present(in: list, own: own)) else { continue }
             list.members = list.members.map { outsiders[$0.id] ?? $0 }
             counting.append(list)
         }
@@ -145,9 +145,17 @@ struct MemberLists {
         own.isVoter(voter) || outsiders[voter] != nil
     }
 
-    private func isHeldByQuorum(_ list: Membership) -> Bool {
-        let same = holders.filter { $0.value.hasData && $0.value.list.hasSameQuorums(as: list) }
-        return QuorumSystem(list).contains(same.keys)
+    /// Returns the voters of a list that the operator has not given up.
+    private func present(in list: Membership, own: Membership) -> [ServerID] {
+        list.voters.filter { isKnown($0, own: own) && !gone.contains($0) }
+    }
+
+    private func isHeldByQuorum(_ list: Membership, own: Membership) -> Bool {
+        let counts = others.contains(where: list.hasSameQuorums) && !Mutant.silentHolderIgnored.isOn
+        let holding = present(in: list, own: own).filter { voter in
+            holders[voter].map { $0.hasData && $0.list.hasSameQuorums(as: list) } ?? counts
+        }
+        return QuorumSystem(list).contains(holding)
     }
 
     private mutating func noteOutsiders(of list: Membership, own: Membership) {

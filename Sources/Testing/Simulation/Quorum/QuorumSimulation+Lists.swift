@@ -27,7 +27,7 @@ struct ListRoll {
     private static let edits: [(old: [Int], new: [Int])] = [
         ([1, 2, 3], [1, 2, 3, 4, 5]), ([1, 2, 3], [1, 2, 3, 4, 5]), ([1, 2, 3], [1, 2, 3, 4, 5]),
         ([1, 2, 3], [1, 2, 3, 4]), ([1, 2, 3], Array(1...7)), ([1], [1, 2, 3]),
-        (Array(1...5), Array(1...7)), ([1, 2, 3], [1, 2, 4]),
+        (Array(1...5), Array(1...7)), ([1, 2, 3], [1, 2, 4]), ([1, 2, 3], Array(1...7)),
         (Array(1...5), [1, 2, 3]), (Array(1...5), [1, 2, 3]), (Array(1...7), [1, 2, 3]),
         (Array(1...5), [1, 2]), ([1, 2, 3], [1]),
     ]
@@ -194,6 +194,7 @@ extension QuorumSimulation {
         let holders = servers.indices.filter {
             servers[$0].list == roll.old && !servers[$0].isSwitchedOff
         }
+        if holders.count > 1, random.chance(1, in: 2) { restartOthers(without: holders[0]) }
         isolate(holders)
         for host in holders { switchOff(host) }
         for host in holders { switchOn(host, with: roll.old) }
@@ -207,6 +208,17 @@ extension QuorumSimulation {
         }
         heal()
         wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
+    }
+
+    /// Stops a server and restarts all others, so that none of them has heard its list.
+    ///
+    /// Their logs are equal. If an added server had the longest one, the election could need the stopped one.
+    private func restartOthers(without host: Int) {
+        switchOff(host)
+        guard canServe else { return }
+        let running = servers.indices.filter { !servers[$0].isSwitchedOff }
+        withEqualTrees { restart(running, first: running) }
+        wait(for: "the other servers") { insiders.allSatisfy(\.isServing) }
     }
 
     private func isolate(_ hosts: [Int]) {
