@@ -61,6 +61,9 @@ func `a server whose own line has a wildcard gets its address from another list`
 
 @Test func `only a leader with another list causes a write`() {
     var lists = MemberLists(stored: [list(of: 3)])
+    for server in list(of: 5).voters {
+        lists.heard(list(of: 5), of: server, hasData: true, own: list(of: 5))
+    }
     for (count, written) in [(3, nil), (5, [list(of: 5)]), (5, nil)] {
         lists.established(by: list(of: count))
         _ = lists.update(own: list(of: 5))
