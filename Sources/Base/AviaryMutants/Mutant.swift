@@ -46,6 +46,8 @@ package enum Mutant: String, CaseIterable, Sendable {
     case storedListsIgnored
     /// A member list stops counting although servers that were not heard may still have it.
     case silentHolderIgnored
+    /// A server ignores the member list of a voter that votes for an added server.
+    case addedCandidateIgnored
     /// Servers without data count as holders of their member list.
     case emptyHoldersCount
     /// A server follows a leader with another member list only on the word of its own majority.

@@ -90,7 +90,7 @@ struct MutantHunt {
             [
                 .rivalListIgnored, .lastListForgotten, .emptyHoldersCount, .otherListNotFollowed,
                 .removedServersAwaited, .rivalEpochForgotten, .storedListsIgnored,
-                .silentHolderIgnored,
+                .silentHolderIgnored, .addedCandidateIgnored,
             ].contains(self)
         }
 

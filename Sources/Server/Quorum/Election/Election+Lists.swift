@@ -65,9 +65,13 @@ extension PeerContext {
         lists.heard(list, of: server, hasData: hasData, own: committed)
         guard let list else { return }
         // A leader that this server cannot ask probably has the list of its follower.
-        let followsOutsider =
-            notification.state == .following && !everyVoter.contains(notification.leader)
-        if notification.state == .leading || followsOutsider {
+        let namesOutsider =
+            list.isVoter(notification.leader) && !everyVoter.contains(notification.leader)
+        // A voter does not take back its vote for an outsider, so this server must be able to join it.
+        let isBinding =
+            notification.state == .following
+            || hasData && committed.isVoter(server) && !Mutant.addedCandidateIgnored.isOn
+        if notification.state == .leading || namesOutsider && isBinding {
             lists.mayGovern(list, own: committed)
         }
         let (newline, space) = (UInt8(ascii: "\n"), UInt8(ascii: " "))

@@ -11,6 +11,7 @@ import Configuration
 ///   Once it counts, each of its voters is a holder until it has shown another list.
 /// - The list of the last leader counts until the next leader is established, because only its quorums
 ///   are sure to have all commits. Notifications pass it on.
+/// - The list of a voter counts if that voter has chosen a server that this server's own list lacks.
 /// - When another server shows a later epoch, each list that counts may have had that epoch's leader.
 /// - A list does not count if it has no quorum without servers that cannot be reached and that this
 ///   server's own list lacks. The operator has given those up.

@@ -77,6 +77,11 @@ struct ListRoll {
     /// All servers of both lists.
     var members: [Member] { old.members + new.members.filter { old.member($0.id) == nil } }
 
+    /// Returns whether a server of the old list has restarted with the new one.
+    func isEdited(_ server: SimulatedPeer) -> Bool {
+        old.isVoter(server.member.id) && server.list == new
+    }
+
     private static func shuffled(_ steps: [Step], _ random: inout SeededGenerator) -> [Step] {
         var mixed: [Step] = []
         for step in steps { mixed.insert(step, at: random.number(0...mixed.count)) }
@@ -166,8 +171,7 @@ extension QuorumSimulation {
         if roll.keepsMajority {
             // A few servers fall behind, and then they are the first to return.
             let first = running.filter { servers[$0].list == roll.new || random.chance(1, in: 4) }
-            for host in first { servers[host].stoppedUntil = now + 300_000 }
-            run(until: now + 200_000)
+            leaveBehind(first)
             restart(running, first: first)
         } else {
             heal()
@@ -175,6 +179,11 @@ extension QuorumSimulation {
         }
         wait(for: "all servers") { insiders.allSatisfy(\.isServing) }
         if roll.old.voters.allSatisfy(roll.new.isVoter) { isolateHolders(of: roll) }
+    }
+
+    private func leaveBehind(_ hosts: [Int]) {
+        for host in hosts { servers[host].stoppedUntil = now + 300_000 }
+        run(until: now + 200_000)
     }
 
     private func restart(_ hosts: [Int], first: [Int]) {
@@ -194,7 +203,9 @@ extension QuorumSimulation {
         let holders = servers.indices.filter {
             servers[$0].list == roll.old && !servers[$0].isSwitchedOff
         }
-        if holders.count > 1, random.chance(1, in: 2) { restartOthers(without: holders[0]) }
+        if holders.count > 1, random.chance(1, in: 2) {
+            restartOthers(without: holders[0], in: roll)
+        }
         isolate(holders)
         for host in holders { switchOff(host) }
         for host in holders { switchOn(host, with: roll.old) }
@@ -212,12 +223,13 @@ extension QuorumSimulation {
 
     /// Stops a server and restarts all others, so that none of them has heard its list.
     ///
-    /// Their logs are equal. If an added server had the longest one, the election could need the stopped one.
-    private func restartOthers(without host: Int) {
+    /// The kept servers with the new list have shorter logs, so they may vote for an added server.
+    private func restartOthers(without host: Int, in roll: ListRoll) {
         switchOff(host)
         guard canServe else { return }
         let running = servers.indices.filter { !servers[$0].isSwitchedOff }
-        withEqualTrees { restart(running, first: running) }
+        leaveBehind(running.filter { roll.isEdited(servers[$0]) })
+        restart(running, first: running)
         wait(for: "the other servers") { insiders.allSatisfy(\.isServing) }
     }
 
