@@ -85,7 +85,7 @@ final class PodManager {
         let now = context.thread.now
         drainingSince = drainingSince ?? now
         if now - (drainingSince ?? now) >= PodManager.drainSeconds || !duties.hasOtherServers {
-            if duties.dnsCacheSeconds > 0 {
+            if duties.cluster.dnsCacheSeconds > 0 {
                 control.prolongSessions(by: PodManager.searchMilliseconds)
                 await context.thread.sleep(milliseconds: 200)
             }

@@ -57,4 +57,22 @@ struct PodRollbackTests {
         #expect(placement.criticalNodes == ["a"] && placement.criticalZones == ["z"])
         #expect(placement.warnings == ["The loss of node a would stop the ensemble"])
     }
+
+    @Test func `without the API server, DNS shows which pods were replaced`() {
+        let (kept, silent, replaced, returned) = (
+            ServerID(1), ServerID(2), ServerID(3), ServerID(4)
+        )
+        let ending = { PodEndpoint(address: $0, isTerminating: true) }
+        var cluster = ClusterState()
+        #expect(cluster.podsByDNS(at: 0) { _ in ["new"] } == nil)
+        var pods = [kept: ending("a"), silent: ending("b"), replaced: ending("c")]
+        cluster.adopt(pods.merging([returned: ending("d")]) { $1 }, at: 0)
+        cluster.adopt(pods, at: 100)
+        var answers = [kept: ["other family", "a"], replaced: ["new c"], returned: ["d"]]
+        pods[replaced] = PodEndpoint(address: "new c")
+        #expect(cluster.podsByDNS(at: 130) { answers[$0] ?? [] } == pods)
+        answers[returned] = ["new d"]
+        pods[returned] = PodEndpoint(address: "new d")
+        #expect(cluster.podsByDNS(at: 140) { answers[$0] ?? [] } == pods)
+    }
 }

@@ -26,6 +26,31 @@ struct ClusterState: Equatable, Sendable {
         }
         pods = new
     }
+
+    /// How long clients can get the former address of a pod; 0 if they use only the service.
+    var dnsCacheSeconds: Double { self.set?.wishes["dns-cache-seconds"].flatMap(Double.init) ?? 30 }
+
+    /// Returns whether DNS may still give the former address of a pod.
+    func mayBeStaleInDNS(_ id: ServerID, at now: Double) -> Bool {
+        // The DNS server's own watch takes a moment too.
+        now - (movedAt[id] ?? -.infinity) < dnsCacheSeconds + 5
+    }
+
+    /// Returns `pods` with the replacements that DNS shows, for the time without the API server.
+    ///
+    /// A pod keeps its last state if DNS has no answer, because DNS may depend on the API server too.
+    func podsByDNS(at now: Double, _ addresses: (ServerID) -> [String]) -> [ServerID: PodEndpoint]?
+    {
+        guard var found = pods else { return nil }
+        for id in Set(found.keys).union(movedAt.keys) where !mayBeStaleInDNS(id, at: now) {
+            let answer = addresses(id)
+            guard let first = answer.first, !answer.contains(found[id]?.address ?? "") else {
+                continue
+            }
+            found[id] = PodEndpoint(address: first)
+        }
+        return found
+    }
 }
 
 /// The facts about a StatefulSet that its pods need.

@@ -79,25 +79,38 @@ final class ClusterWatch: Sendable {
 
     /// Begins to follow the addresses, until the process ends.
     func followAddresses() {
-        let selector = "labelSelector=kubernetes.io%2Fservice-name%3D\(pod.service)"
         repeating { [self] () async throws(LauncherError) in
-            let seen = Mutex<Set<String>>([])
-            try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
-                let name = slice["metadata"]?["name"]?.string ?? ""
-                seen.withLock { _ = $0.insert(name) }
-                let all = self.slices.withLock { slices in
-                    slices[name] = isDeleted ? nil : slice
-                    // Of two families of addresses, the same one always counts.
-                    return slices.values.sorted {
-                        $0["addressType"]?.string ?? "" > $1["addressType"]?.string ?? ""
-                    }
-                }
-                self.adopt(PodEndpoint.all(in: all, of: self.pod.set))
+            do throws(LauncherError) { try await watchAddresses() } catch {
+                // An upgrade that replaces the service account ends the watches of the old pods for good.
+                state.podsByDNS(at: MonotonicClock.seconds(), lookUp).map(adopt)
+                throw error
             }
-            let names = seen.withLock { $0 }
-            guard !names.isEmpty else { return }
-            slices.withLock { $0 = $0.filter { names.contains($0.key) } }
         }
+    }
+
+    private func lookUp(_ id: ServerID) -> [String] {
+        let found = try? NetworkAddress.resolve(pod.host(of: id), 1, version: nil, isNumeric: false)
+        return (found ?? []).compactMap(\.numericHost)
+    }
+
+    private func watchAddresses() async throws(LauncherError) {
+        let selector = "labelSelector=kubernetes.io%2Fservice-name%3D\(pod.service)"
+        let seen = Mutex<Set<String>>([])
+        try await api.watch(.endpointSlices, selector: selector) { slice, isDeleted in
+            let name = slice["metadata"]?["name"]?.string ?? ""
+            seen.withLock { _ = $0.insert(name) }
+            let all = self.slices.withLock { slices in
+                slices[name] = isDeleted ? nil : slice
+                // Of two families of addresses, the same one always counts.
+                return slices.values.sorted {
+                    $0["addressType"]?.string ?? "" > $1["addressType"]?.string ?? ""
+                }
+            }
+            self.adopt(PodEndpoint.all(in: all, of: self.pod.set))
+        }
+        let names = seen.withLock { $0 }
+        guard !names.isEmpty else { return }
+        slices.withLock { $0 = $0.filter { names.contains($0.key) } }
     }
 
     private func adopt(_ pods: [ServerID: PodEndpoint]) {

@@ -23,14 +23,6 @@ enum PodHold: Equatable {
 }
 
 extension PodDuties {
-    /// The seconds beside the time of the DNS cache, for the DNS server's own watch.
-    private static let dnsMargin = 5.0
-
-    /// How long clients can get the former address of a pod; 0 if they use only the service.
-    var dnsCacheSeconds: Double {
-        cluster.set?.wishes["dns-cache-seconds"].flatMap(Double.init) ?? 30
-    }
-
     /// Whether waiting can avoid an outage: the others can be a quorum, and not all pods exit.
     var mayHold: Bool {
         let members = standing.members
@@ -49,10 +41,7 @@ extension PodDuties {
         guard standing.members.isQuorum(staying) else {
             return .quorum(missing: others.filter { !staying.contains($0) })
         }
-        let cached = dnsCacheSeconds
-        let stale = staying.filter {
-            now - (cluster.movedAt[$0] ?? -.infinity) < cached + PodDuties.dnsMargin
-        }
-        return cached > 0 && !stale.isEmpty ? .names(stale) : nil
+        let stale = staying.filter { cluster.mayBeStaleInDNS($0, at: now) }
+        return cluster.dnsCacheSeconds > 0 && !stale.isEmpty ? .names(stale) : nil
     }
 }
