@@ -1,4 +1,5 @@
 package import Certificates
+import Configuration
 package import Formats
 import NIOCore
 import NIOHTTP1
@@ -32,6 +33,11 @@ package enum Probe {
         each(paths, places, milliseconds) { path, dial in
             var fetch = HTTPFetch(dial, path: path)
             if let authentication { fetch.headers = ["Authorization": "digest \(authentication)"] }
+            // At a loopback address, a server refuses names that it does not know as its own.
+            if dial.addresses?.compactMap(\.ipAddress).contains(where: HostName.isLoopback) == true
+            {
+                fetch.headers.add(name: "Host", value: "localhost:\(dial.port)")
+            }
             return fetch.send(on: loop)
         }
     }

@@ -258,7 +258,7 @@ def test_a_server_without_room_for_both_histories_does_not_join(small_disk: path
 
 
 def test_a_restore_at_the_admin_port_keeps_the_former_tree_without_an_alarm(aviary: Aviary, make_ensemble: Any, kazoo: Any) -> None:
-    ensemble = make_ensemble(3, config={"admin.enableServer": "true", "admin.rateLimiterIntervalInMS": 0})
+    ensemble = make_ensemble(3, config={"admin.enableServer": "true", "admin.rateLimiterIntervalInMS": 0, "aviary.adminByRootACL": "true"})
     for each in ensemble:
         each.config["admin.serverPort"] = places.free_port()
         each.write_files()

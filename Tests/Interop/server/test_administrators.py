@@ -1,7 +1,8 @@
-"""Only an administrator administers: every HTTP route and privileged request, with every kind of caller, on every kind of secured server."""
+"""Only an administrator administers: every HTTP route and privileged request, with every kind of caller, on every kind of server."""
 import http.client
 import json
 import re
+import socket
 import ssl
 import types
 import urllib.parse
@@ -51,7 +52,7 @@ CLIENT_TLS = {"client.portUnification": "true", "ssl.keyStore.location": "{store
 STORES = {"ssl.quorum.keyStore.location": "{store}", "ssl.quorum.trustStore.location": "{ca}"}
 HTTPS = STORES | {"admin.forceHttps": "true", "admin.needClientAuth": "true"}
 KINDS = {
-    "super-digest": SUPER, "super-login": PASSWORDS | {"superUser": "boss"},
+    "open": {}, "super-digest": SUPER, "super-login": PASSWORDS | {"superUser": "boss"},
     "super-certificate": CLIENT_TLS | HTTPS | {"X509AuthenticationProvider.superUser": "CN=boss"},
     "client-tls": CLIENT_TLS, "quorum-tls": STORES | {"sslQuorum": "true"}, "admin-tls": HTTPS,
     "passwords": PASSWORDS, "passwords-required": PASSWORDS | REQUIRED, "passwords-and-super": PASSWORDS | REQUIRED | SUPER,
@@ -115,8 +116,13 @@ def secured(request, tmp_path, make_ensemble):
             options = {"sasl_options": {"mechanism": "DIGEST-MD5", "username": "shop", "password": "secret"}}
         elif "ssl.keyStore.location" in config:
             options = {"use_ssl": True, "ca": str(authority.certificate), "certfile": str(keys["shop"][0]), "keyfile": str(keys["shop"][1])}
-        server.start().wait_serving(session=False)
-        eventually(lambda: "Started AdminServer" in server.log and server.log.count("Started metrics") == 2, 30, "the HTTP ports")
+        server.start()
+        eventually(lambda: "Started AdminServer" in server.log and server.log.count("Started metrics") == 2, 40, "the HTTP ports")
+        # A client port that refuses plain clients answers no four letter word.
+        if "aviary.plainClients" in config:
+            eventually(lambda: "LEADING" in server.log, 40, "the service")
+        else:
+            server.wait_serving(session=False)
         boss = ("digest super:secret", None) if SUPER.keys() <= config.keys() else None
         return types.SimpleNamespace(
             address=server.address, port=port, metrics=metrics, options=options, log=lambda: server.log, tunnel=None,
@@ -217,13 +223,32 @@ def test_aliases_and_skipped_acls_open_nothing(secured):
         assert ask(place.port, f"/commands/{name}", "digest any:thing", body=body)[0] == 403, name
 
 
-@pytest.mark.parametrize("kind, config", [("open", {}), ("super-digest", {KEY: "true"})])
-def test_the_rule_of_apache_holds_on_an_open_server_and_with_the_key(kind, config, secured, kazoo):
-    place = secured(kind, **config)
+@pytest.mark.parametrize("kind", ["open", "super-digest"])
+def test_the_rule_of_apache_holds_with_the_key(kind, secured, kazoo):
+    place = secured(kind, **{KEY: "true"})
     assert ask(place.port, SNAPSHOT, "digest any:thing")[0] == 200
     kazoo(place.address).set_acls("/", [make_digest_acl("backup", "secret", all=True), make_acl("world", "anyone", read=True)])
     assert [ask(place.port, SNAPSHOT, f"digest backup:{password}")[0] for password in ("secret", "wrong")] == [200, 403]
     assert "session_ids" not in admin.command(place.port, "dump", headers={"Authorization": "digest backup:secret"})
+
+
+def test_a_web_page_cannot_use_the_commands_of_a_loopback_port(secured):
+    port = secured("open", **{"aviary.console.hosts": "zk.example"}).port
+
+    def status(headers, path="/commands/stat_reset"):
+        return admin.ask(port, path, headers=headers)[0]
+    for headers in ({"Host": f"website.example:{port}"}, {"Origin": "http://website.example"}, {"Sec-Fetch-Site": "cross-site"},
+                    {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "document"}):
+        assert (status(headers), status(headers, "/readyz")) == (403, 200), headers
+    for headers in ({}, {"Sec-Fetch-Site": "none"}, *({"Host": f"{name}:{port}"} for name in ("localhost", "[::1]", "ZK.example", socket.gethostname()))):
+        assert status(headers) == 200, headers
+
+
+@pytest.mark.parametrize(("certificates", "status"), [("need", 401), ("none", 200)])
+def test_the_console_needs_a_certificate_if_the_client_port_does(certificates, status, secured):
+    port = secured("client-tls", **SUPER, **{"aviary.plainClients": "refuse", "ssl.clientAuth": certificates}).port
+    claims = (None, "digest any:thing", "digest super:secret")
+    assert [ask(port, "/console/data/znode?path=/", claim)[0] for claim in claims] == [status, status, 200]
 
 
 def test_a_tunnel_checks_each_request_of_a_connection(secured):

@@ -15,9 +15,9 @@ import Testing
         return SettingsReview.verdict(on: try #require(JSONValue(parsing: text)))
     }
 
-    @Test func `usual settings need no word`() throws {
+    @Test func `usual settings get only the note on administrators`() throws {
         let found = try verdict(", \"jute.maxbuffer\": \"2000000\", \"zookeeper.skipACL\": \"yes\"")
-        #expect(found.refusal == nil && found.notes.isEmpty)
+        #expect(found.refusal == nil && found.notes.map { $0.contains("super user") } == [true])
     }
 
     @Test func `a setting that Aviary does not have prevents the takeover`() throws {

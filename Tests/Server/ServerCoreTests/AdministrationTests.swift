@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Configuration
 import Formats
 import Storage
 import Testing
@@ -110,7 +111,9 @@ struct AdministrationTests {
         throws
     {
         let superuser = DigestCredential.identity(of: Array("super:secret".utf8)).id.description
-        let server = try StandaloneServer { $0.access.superDigest = superuser }
+        let server = try StandaloneServer {
+            ($0.access.superDigest, $0.keys.admin.trustsRootACL) = (superuser, true)
+        }
         func isAdministrator(_ header: String?) -> Bool {
             server.replica.isAdministrator(header: header, address: [127, 0, 0, 1], subject: nil)
         }

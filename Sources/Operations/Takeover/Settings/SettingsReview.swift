@@ -21,10 +21,10 @@ struct SettingsReview {
     /// The port of an AdminServer that no setting names.
     private static let usualPort = 8080
 
-    /// The note for servers whose options are unknown: these can name a super user.
+    /// The note for servers whose options are unknown.
     static let noteOnAdministrators =
-        "if a super user, TLS or a login is set, only the super user will be able to take and "
-        + "restore snapshots at the admin port. " + AdminConfiguration.administratorAdvice
+        "only the super user will be able to take and restore snapshots at the admin port. "
+        + AdminConfiguration.administratorAdvice
 
     /// Asks about all servers of a spec that are not Aviary's yet.
     ///
@@ -83,7 +83,7 @@ struct SettingsReview {
                 !JavaOptions.isOfLog("-D\(field.name)"),
                 let key = JavaOptions.key(ofProperty: field.name)
             else { return nil }
-            return "\(key)=\(value.replacing("\\", with: "\\\\"))"
+            return "\(key)=\(PropertiesFile.escaped(value, keepsUnicode: true))"
         }
         var environment = ServerEnvironment()
         environment.isStart = true

@@ -15,28 +15,9 @@ extension AdminConfiguration {
 }
 
 extension ServerConfiguration {
-    /// Whether only a super user is an administrator: where a super user, a login or TLS is set.
-    package var reservesAdministration: Bool {
-        !admin.trustsRootACL && (hasSuperUser || hasLogins || hasTLS)
-    }
-
-    private var hasSuperUser: Bool {
-        let names = [access.superDigest, access.certificateSuperUser, access.superPassword]
-        return (names.compactMap { $0 } + access.superUsers).contains { !$0.isEmpty }
-    }
-
-    private var hasLogins: Bool {
-        access.loginFile?.isEmpty == false || !access.schemesRequired.isEmpty
-    }
-
-    /// No port has TLS without a key store.
-    private var hasTLS: Bool {
-        [tls, quorumTLS, metrics.tls].contains { $0.keyStore.location?.isEmpty == false }
-    }
-
     /// What the operator of an Apache server with these settings must know before a takeover.
     package var administrationNotes: [String] {
-        guard admin.isEnabled, reservesAdministration else { return [] }
+        guard admin.isEnabled, !admin.trustsRootACL else { return [] }
         return [
             "only the super user will be able to take and restore snapshots at the admin port. "
                 + AdminConfiguration.administratorAdvice

@@ -37,7 +37,7 @@ extension ConfigurationKey {
                         + "such as zk.example.com, with commas between them", entry)
             }
             parser.configuration.console.hosts = names
-        }.means("Further host names by which browsers may open the console."),
+        }.means("Further host names for the console, and for commands at a loopback address."),
         .flag("aviary.console.changes", \.console.allowsChanges)
             .means("Whether the console can change znodes."),
     ]

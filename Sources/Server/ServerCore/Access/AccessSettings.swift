@@ -28,8 +28,6 @@ package struct AccessSettings: Sendable {
     package var schemesRequired: [String] = []
     /// Whether a super user needs no credential of these schemes.
     package var admitsSuperUser = false
-    /// Whether only a super user is an administrator, whatever the ACL of the root znode says.
-    package var reservesAdministration = false
     /// The names that a client may give for this ensemble (`ensembleAuthName`); an empty list
     /// accepts every name.
     package var ensembleNames: [String] = []

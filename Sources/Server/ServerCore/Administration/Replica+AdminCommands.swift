@@ -1,4 +1,5 @@
 package import AviaryRecords
+import Configuration
 import Formats
 import Quorum
 import Storage
@@ -23,7 +24,7 @@ extension Replica {
         if command == .stats {
             fields = report.serverFields.map { .field($0, depth: 1) } + report.connectionFields(nil)
         } else {
-            let seesAll = isAdministrator || !settings.access.reservesAdministration
+            let seesAll = isAdministrator || settings.keys.admin.trustsRootACL
             fields = report.clientFields(
                 command, SessionNames(secret: isAdministrator ? nil : seed)
             ) {

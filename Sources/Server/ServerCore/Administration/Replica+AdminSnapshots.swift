@@ -13,8 +13,8 @@ extension Replica {
     ///
     /// Returns nil if so, else the refusal.
     ///
-    /// `header`: `scheme credential`, as in an auth packet. A secured server accepts only a super user.
-    /// On others, the client needs all permissions on the root znode.
+    /// `header`: `scheme credential`, as in an auth packet. Only a super user is accepted,
+    /// unless the operator has said that all permissions on the root znode are enough.
     package func authorize(header: String?, address: [UInt8], subject: String?) -> AdminAnswer? {
         guard let header else {
             return AdminAnswer(error: "Auth info is missing for the command", status: 401)
@@ -22,12 +22,12 @@ extension Replica {
         guard let held = credentials(header, address: address, subject: subject) else {
             return AdminAnswer(error: "Not authenticated", status: 401)
         }
-        if settings.access.reservesAdministration {
+        if !settings.keys.admin.trustsRootACL {
             guard !held.contains(where: { $0.scheme == "super" }) else { return nil }
             return AdminAnswer(
                 error:
-                    "Not authorized: on a server with a super user, TLS or logins, only the super "
-                    + "user may do this. " + AdminConfiguration.administratorAdvice, status: 403)
+                    "Not authorized: only the super user may do this. "
+                    + AdminConfiguration.administratorAdvice, status: 403)
         }
         let acl = tree.acl(of: .root)
         guard Replica.allRights.allSatisfy({ access.allows($0, acl: acl, credentials: held) })
@@ -45,7 +45,7 @@ extension Replica {
         guard let held else { return false }
         let acl = tree.acl(of: .root).filter { $0.identity != .anyone }
         // An empty ACL would allow everything.
-        guard !acl.isEmpty, !settings.access.reservesAdministration else {
+        guard !acl.isEmpty, settings.keys.admin.trustsRootACL else {
             return held.contains { $0.scheme == "super" }
         }
         return Replica.allRights.allSatisfy { access.allows($0, acl: acl, credentials: held) }
@@ -55,7 +55,7 @@ extension Replica {
     func administrator(_ identities: [Identity]) -> String {
         let shown = identities.filter { $0.scheme != "super" }.map(access.shown)
         let names = shown.map { "\($0.scheme):\($0.id)" }.joined(separator: ", ")
-        return "an administrator (\(AuditEntry.onOneLine(names)))"
+        return "an administrator (\(names))"
     }
 
     private static let allRights: [Permissions] = [.read, .write, .create, .delete, .admin]

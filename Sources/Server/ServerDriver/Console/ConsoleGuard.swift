@@ -22,6 +22,31 @@ enum ConsoleGuard {
         }
     }
 
+    /// Returns why a command that has come to a loopback address is refused; nil if it is not.
+    ///
+    /// Operators rely on that address to keep others out, but every web page can send requests there.
+    static func refusalOfCommand(_ request: HTTPRequest, names: @autoclosure () -> Set<String>)
+        -> String?
+    {
+        guard request.ownAddress.map(isLoopback) ?? false else { return nil }
+        let host = request.headers.first(name: "Host")
+        // A browser always names the host.
+        if let host, !isOwnHost(host, []), !isOwnHost(host, names()) {
+            return refusal(ofHost: host)
+        }
+        let isOwn =
+            isOwnOrigin(request.headers.first(name: "Origin"), host: host)
+            && isOwnPage(request.headers, opensPage: false)
+        return isOwn ? nil : refusalOfWebsite
+    }
+
+    static let refusalOfWebsite = "Another website has caused this request."
+
+    static func refusal(ofHost name: String?) -> String {
+        "\(name ?? "An empty name") is not known as a name of this server. To allow it, "
+            + "write it into aviary.console.hosts."
+    }
+
     /// Whether a request from the server's own address comes from this machine.
     ///
     /// In a container it may not: the port forwarder of rootless Podman gives that address to all

@@ -25,6 +25,8 @@ final class ConsoleResponder: Sendable {
         var trustsForwardedFor = false
         /// Whether a caller with the server's own address uses this machine.
         var trustsOwnAddress = false
+        /// Whether no client port serves a client without a certificate.
+        var needsCertificate = false
     }
 
     /// The caller of a request, and what it may see.
@@ -175,14 +177,14 @@ final class ConsoleResponder: Sendable {
         guard ConsoleGuard.isOwnOrigin(headers.first(name: "Origin"), host: name),
             ConsoleGuard.isOwnPage(headers, opensPage: opensPage),
             !isPart || !headers.contains(name: "Sec-Fetch-Site")
-        else { throw ConsoleRefusal(403, "Another website has caused this request.") }
+        else { throw ConsoleRefusal(403, ConsoleGuard.refusalOfWebsite) }
 
         let header = headers.first(name: "Authorization")
         let address =
             settings.trustsForwardedFor
             ? request.forwardedAddress ?? request.address : request.address
         let certificate = request.certificate
-        let (caller, isServed, ownNames) = try await ask { replica, _ in
+        let (caller, isServed, hasCertificate, ownNames) = try await ask { replica, _ in
             let subject = replica.subject(of: certificate)
             let identities = replica.identities(
                 header: header, address: address, subject: subject)
@@ -191,13 +193,10 @@ final class ConsoleResponder: Sendable {
             let caller = Caller(
                 identities: identities, isAdministrator: isAdministrator,
                 names: replica.sessionNames(isAdministrator: isAdministrator), isLocal: isLocal)
-            return (caller, replica.admits(identities), replica.ownHosts)
+            return (caller, replica.admits(identities), subject != nil, replica.ownHosts)
         }
         guard ConsoleGuard.isOwnHost(name, ownNames.union(settings.console.hosts)) else {
-            throw ConsoleRefusal(
-                403,
-                "\(name ?? "An empty name") is not known as a name of this server. To allow it, "
-                    + "write it into aviary.console.hosts.")
+            throw ConsoleRefusal(403, ConsoleGuard.refusal(ofHost: name))
         }
         guard !opensPage else { return caller }
         guard header == nil || caller.identities.contains(where: { $0.scheme != "ip" }) else {
@@ -205,6 +204,14 @@ final class ConsoleResponder: Sendable {
         }
         guard isServed else {
             throw ConsoleRefusal(401, "This ensemble serves only clients that have signed in.")
+        }
+        // The part of a server has no data of znodes, and the other servers may have no certificate here.
+        guard !settings.needsCertificate || hasCertificate || caller.isAdministrator || isPart
+        else {
+            throw ConsoleRefusal(
+                401,
+                "This ensemble serves only clients with a certificate. Sign in as the administrator."
+            )
         }
         return caller
     }
@@ -230,7 +237,7 @@ final class ConsoleResponder: Sendable {
 
 extension Replica {
     /// The names and addresses of this server in the configuration of the ensemble, in lowercase.
-    fileprivate var ownHosts: Set<String> {
+    var ownHosts: Set<String> {
         guard let member = currentMembership.member(serverID) else { return [] }
         let endpoints =
             member.quorumEndpoints + member.electionEndpoints

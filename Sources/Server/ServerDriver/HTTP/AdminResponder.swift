@@ -159,6 +159,11 @@ final class AdminResponder: HTTPResponder {
         guard let command = AdminCommand(named: name) else {
             return .answer(AdminAnswer(error: "Unknown command: \(name)"), name)
         }
+        if let reason = ConsoleGuard.refusalOfCommand(
+            request, names: host.value.replica.ownHosts.union(console.settings.console.hosts))
+        {
+            return .answer(AdminAnswer(error: reason, status: 403), command.name)
+        }
         let isPost = request.method == .POST
         if command.needsAuthorization, let refusal = authorize(request) {
             return .answer(refusal, command.name)

@@ -4,6 +4,7 @@ import Crypto
 import NIOCore
 import NIOPosix
 import ServerProbes
+import SystemCalls
 
 // The HTTP ports, for administrators, health probes and Prometheus.
 
@@ -37,6 +38,11 @@ extension RunningServer {
         let configuration = files.configuration
         var settings = ConsoleResponder.Settings()
         settings.console = configuration.console
+        // Debian gives the machine's name a loopback address.
+        settings.console.hosts.append(OwnProcess.hostName.lowercased())
+        settings.needsCertificate =
+            (files.plainPort == nil || configuration.plainClients == .refuse)
+            && clientTLS != nil && configuration.tls.peerCertificate == .need
         settings.history = HistoryReader(directories, in: fileSystem)
         settings.ensemble = configuration.ensemble.map(ConsoleResponder.ensembleName)
         settings.clientPlace = files.plainPort.map { port in

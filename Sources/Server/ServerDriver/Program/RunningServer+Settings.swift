@@ -25,7 +25,6 @@ extension RunningServer {
         settings.shares.wideWindow = memory.share(128, most: settings.shares.wideWindow)
         (settings.memory, settings.limitsTree) = (memory, configuration.memoryLimit != 0)
         settings.access = AccessSettings(configuration.access, users: present.logins)
-        settings.access.reservesAdministration = configuration.reservesAdministration
         settings.access.acceptsKerberos = files.kerberos.clients != nil
         if clientTLS != nil { settings.access.providers.insert(.x509) }
         if let words = configuration.fourLetterWords {
