@@ -82,7 +82,7 @@ let package = Package(
         module("Base/AviaryGSSAPI", []),
         // Logins with Kerberos, on both sides and on threads of their own
         module("Base/AviaryKerberos", ["AviaryGSSAPI", "AviaryRecords"]),
-        // JSON, tables and words for a shell
+        // JSON, tables, and text for shells, logs and terminals
         module("Base/Formats", []),
         // Errors and messages in which proposed commands are values
         module("Base/Messages", []),
@@ -138,8 +138,9 @@ let package = Package(
         module(
             "Server/Certificates",
             [
-                "AviaryRecords", "Configuration", "Crypto", "CryptoExtras", "NIOConcurrencyHelpers",
-                "NIOCore", "NIOPosix", "NIOSSL", "Storage", "SwiftASN1", "SystemCalls", "X509",
+                "AviaryRecords", "Configuration", "Crypto", "CryptoExtras", "Formats",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOSSL", "Storage", "SwiftASN1",
+                "SystemCalls", "X509",
             ]),
         // The login of a client, from a JAAS file; and krb5.conf, also for servers
         module("Server/ClientLogins", ["AviaryClient", "Configuration", "Storage", "SystemCalls"]),
@@ -231,8 +232,9 @@ let package = Package(
         module(
             "Operations/ContainerImage",
             [
-                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "Messages",
-                "NIOSSL", "ServerDriver", "ServerHosts", "ServerProbes", "Specs", "Storage",
+                "AviaryClient", "AviaryJute", "AviaryRecords", "Configuration", "Formats",
+                "Messages", "NIOSSL", "ServerDriver", "ServerHosts", "ServerProbes", "Specs",
+                "Storage",
                 "SystemCalls",
             ]),
         // Specs from the configuration files of Apache ZooKeeper, or from a running ensemble

@@ -54,3 +54,12 @@ func `sources contain no forgotten notes and no forbidden calls`(index: Int) {
         if !opening { Issue.record("\(file.path): begin with a comment about its purpose") }
     }
 }
+
+@Test func `no source escapes by characters, which an accent can hide`() {
+    let calls = ["'", #"\""#, #"\\"#, "%", "$"].map { ".replacing(\"\($0)\"," }
+    for file in Project.sources where file.path.hasPrefix("Sources/") {
+        for (number, line) in file.lines.enumerated() where calls.contains(where: line.contains) {
+            Issue.record("\(file.path):\(number + 1): use `escaping`")
+        }
+    }
+}

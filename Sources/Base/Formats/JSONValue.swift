@@ -124,7 +124,9 @@ package enum JSONValue: Equatable, Sendable {
             case "\n": text += "\\n"
             case "\t" where style != .log: text += "\\t"
             case "\r" where style == .apache: text += "\\r"
-            case _ where scalar < " " || (scalar == "\u{7f}" && style == .log):
+            // YAML reads JSON too, but refuses the last three.
+            case _ where scalar < " " || scalar.isControl && style != .apache, "\u{feff}",
+                "\u{fffe}", "\u{ffff}":
                 let digits = String(scalar.value, radix: 16, uppercase: style == .apache)
                 text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
             default: text.unicodeScalars.append(scalar)

@@ -12,7 +12,7 @@ package struct TextTable {
             self.title = title
             self.rank = rank
             self.isNumber = isNumber
-            self.cells = cells
+            self.cells = cells.map(PlainText.line)
         }
 
         fileprivate var width: Int { cells.reduce(title.count) { max($0, $1.count) } }

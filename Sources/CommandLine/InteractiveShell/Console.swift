@@ -1,3 +1,4 @@
+import Formats
 import SystemCalls
 
 /// The output of the shell, with results separate from all other text.
@@ -15,7 +16,9 @@ extension Console {
 /// Writes results to stdout and everything else to stderr.
 struct StandardConsole: Console {
     func result(_ bytes: [UInt8]) { write(bytes, to: Descriptor.standardOutput) }
-    func message(_ text: String) { write(Array(text.utf8), to: Descriptor.standardError) }
+    func message(_ text: String) {
+        write(Array(PlainText.lines(text).utf8), to: Descriptor.standardError)
+    }
 
     /// Writes a line, or stops when the reader has closed its end.
     private func write(_ line: [UInt8], to descriptor: CInt) {

@@ -42,16 +42,7 @@ extension EnsembleSpec {
                     || ["_", ".", "/", "-"].contains(scalar))
         }
         guard safe, let first = text.utf8.first, first != UInt8(ascii: "-"), text != "null"
-        else { return JSONValue.string(text).text.unicodeScalars.map(printable).joined() }
+        else { return JSONValue.string(text).text }
         return text
-    }
-
-    /// Escapes the characters that YAML refuses, or takes for the end of a line.
-    private static func printable(_ scalar: Unicode.Scalar) -> String {
-        switch scalar.value {
-        case 0x7f...0x9f, 0x2028, 0x2029, 0xfeff, 0xfffe, 0xffff:
-            PropertiesFile.escaped(String(scalar))
-        default: String(scalar)
-        }
     }
 }

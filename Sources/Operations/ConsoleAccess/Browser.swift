@@ -23,8 +23,7 @@ package enum Browser {
     static func page(to address: String, as credential: String?) -> String {
         let login = credential.map { "#login=\(PercentCoding.encode($0))" } ?? ""
         // In a script, a text may not contain the end of the script.
-        let target = JSONValue.string(address + login).text
-            .split(separator: "<", omittingEmptySubsequences: false).joined(separator: "\\u003c")
+        let target = JSONValue.string(address + login).text.escaping(["<": "\\u003c"])
         return """
             <!doctype html>
             <meta charset="utf-8">

@@ -29,7 +29,7 @@ package enum RenderText {
     ///
     /// Compose would replace `$NAME`, and Kubernetes `$(NAME)`. Both read `$$` as one `$`.
     static func quotedForExpansion(_ text: String) -> String {
-        quoted(text.split(separator: "$", omittingEmptySubsequences: false).joined(separator: "$$"))
+        quoted(text.escaping(["$": "$$"]))
     }
 
     /// Returns "1 server", "3 servers" and so on.

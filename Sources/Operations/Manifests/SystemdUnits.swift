@@ -62,14 +62,14 @@ package enum SystemdUnits {
         let note =
             files.isEmpty
             ? ""
-            : "\n# The server's user must be able to read \(files.joined(separator: ", "))."
+            : "\n# The server's user must be able to read \(SystemdText.unquoted(files.joined(separator: ", ")))."
         let text = """
-            # Server \(server.id) of the ensemble \(spec.name), for the host \(server.host), made by
+            # Server \(server.id) of the ensemble \(spec.name), for the host \(SystemdText.unquoted(server.host)), made by
             # 'aviary render systemd'. As root on that host:
             #   cp \(name) /etc/systemd/system/ && systemctl daemon-reload
             #   systemctl enable --now \(name)\(note)
             [Unit]
-            Description=ZooKeeper server \(server.id) of \(spec.name.replacing("%", with: "%%"))
+            Description=ZooKeeper server \(server.id) of \(spec.name)
             After=network-online.target
             Wants=network-online.target
             \(SystemdText.mounts(for: sandbox.written + sandbox.read))
@@ -103,7 +103,7 @@ package enum SystemdUnits {
             // A dynamic user always has a private /tmp.
             return (sandbox.seesTemporaryFiles ? "User=zookeeper\n" : "DynamicUser=yes\n") + state
         }
-        let paths = places.map(SystemdText.quoted).joined(separator: " ")
+        let paths = places.map(SystemdText.argument).joined(separator: " ")
         return """
             # These folders are on their own disks, so they need a permanent owner:
             # 'useradd --system zookeeper' creates that user.

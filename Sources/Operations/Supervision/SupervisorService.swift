@@ -24,9 +24,7 @@ package struct SupervisorService {
     package var isInstalled: Bool { LauncherFile.firstLine(file) == mark }
 
     private var text: String {
-        let words = ([binary, "supervise"] + folder.options).map {
-            SystemdText.quoted($0).replacing("$", with: "$$")
-        }
+        let command = SystemdText.command([binary, "supervise"] + folder.options)
         return """
             \(mark)
             [Unit]
@@ -37,8 +35,8 @@ package struct SupervisorService {
 
             [Service]
             User=\(FileStatus(folder.path)?.owner ?? 0)
-            EnvironmentFile=-\(environmentFile.replacing("%", with: "%%"))
-            ExecStart=\(words.joined(separator: " "))
+            EnvironmentFile=-\(SystemdText.unquoted(environmentFile))
+            ExecStart=\(command)
             Restart=always
             RestartSec=2
             # The ensemble was removed.

@@ -1,3 +1,4 @@
+import Formats
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
@@ -68,7 +69,7 @@ struct HostCheck: Sendable {
         if hosts.contains(where: names.include) { return nil }
         if let lookup, let address, await lookup.finds(names, at: address) { return nil }
         let wanted = lookup == nil && !hosts.isEmpty ? hosts : [address?.host ?? "its address"]
-        return "its certificate \(LogText.short("\(certificate.subject)")) is for another host "
+        return "its certificate \(PlainText.short("\(certificate.subject)")) is for another host "
             + "(\(names.text)), not for \(wanted.joined(separator: " or ")); use a certificate "
             + "with that name or address, or set \(key)=false to skip this check"
     }

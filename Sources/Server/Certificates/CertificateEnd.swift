@@ -2,6 +2,7 @@
 
 import AviaryRecords
 package import Configuration
+import Formats
 import NIOSSL
 package import Storage
 import X509
@@ -69,7 +70,8 @@ package struct CertificateEnd: Equatable, Sendable {
 
     private static func name(_ certificate: NIOSSLCertificate) -> String {
         let bytes = (try? certificate.toDERBytes()) ?? []
-        return LogText.short(AviaryRecords.DistinguishedName.subject(of: bytes) ?? "without a name")
+        return PlainText.short(
+            AviaryRecords.DistinguishedName.subject(of: bytes) ?? "without a name")
     }
 
     private static func parsed(_ certificate: NIOSSLCertificate) -> Certificate? {

@@ -1,3 +1,4 @@
+import Formats
 import NIOCore
 import SwiftASN1
 import X509
@@ -44,7 +45,7 @@ struct CertificateNames: Sendable {
     /// The first hosts, for a message.
     var text: String {
         let texts = hosts + addresses.compactMap { CertificateNames.text(of: $0) }
-        let shown = texts.prefix(CertificateNames.shownMax).map(LogText.short)
+        let shown = texts.prefix(CertificateNames.shownMax).map(PlainText.short)
             .joined(separator: ", ")
         if texts.isEmpty { return "no host" }
         return texts.count > CertificateNames.shownMax ? shown + ", …" : shown

@@ -1,4 +1,5 @@
 import AviaryRecords
+import Formats
 import NIOSSL
 import X509
 
@@ -46,7 +47,7 @@ struct CertificateTrust: Sendable {
         guard let first = shown.first, let bytes = try? first.toDERBytes() else {
             return "it shows no certificate"
         }
-        let name = LogText.short(
+        let name = PlainText.short(
             AviaryRecords.DistinguishedName.subject(of: bytes) ?? "without a name")
         // Every certificate can expire, also one in the trust store itself.
         if let reason = CertificateTrust.refusal(of: first, now: now) {
@@ -58,7 +59,7 @@ struct CertificateTrust: Sendable {
             leaf = try ChainCertificate(first)
         } catch {
             return "its certificate \(name) has a key or a form that is not supported: "
-                + LogText.short("\(error)")
+                + PlainText.short("\(error)")
         }
         guard shown.count <= CertificateTrust.intermediateCountMax + 1 else {
             return "its certificate \(name) comes with a chain of \(shown.count) certificates; the "
@@ -91,7 +92,7 @@ struct CertificateTrust: Sendable {
         where other.certificate.subject == last.certificate.issuer && !last.isSelfIssued {
             last = other
         }
-        let issuer = LogText.short("\(last.certificate.issuer)")
+        let issuer = PlainText.short("\(last.certificate.issuer)")
         guard issuers.contains(where: { $0.certificate.subject == last.certificate.issuer }) else {
             return "the trust store has neither it nor its issuer \(issuer)"
                 + (isWhole ? "" : " in a supported form")

@@ -18,7 +18,7 @@ import Testing
 
 @Test func `each style has its own escapes`() {
     let value = JSONValue.string("\t\r\u{1b}\u{7f}")
-    #expect(value.text == #""\t\u000d\u001b"# + "\u{7f}\"")
+    #expect(value.text == #""\t\u000d\u001b\u007f""#)
     #expect(value.text(.log) == #""\u0009\u000d\u001b\u007f""#)
     #expect(value.text(.apache) == #""\t\r\u001B"# + "\u{7f}\"")
 }

@@ -1,5 +1,6 @@
 // The launcher's assumptions about docker, ssh, login shells and systemd.
 
+import Formats
 import Foundation
 import Messages
 import Testing
@@ -85,7 +86,7 @@ func `text that a login prints before the greeting is skipped`(printed: String) 
 
 @Test func `a command reaches sh through any login shell`() {
     let name = "it's 100%"
-    let command = HostProgram.shell("printf %s \(HostProgram.quoted(name))")
+    let command = HostProgram.shell("printf %s \(ShellWord.quoted(name))")
     for shell in ["sh", "bash", "dash"] where Command.run([shell, "-c", "true"]).code == 0 {
         #expect(Command.run([shell, "-c", command]).output == name)
     }

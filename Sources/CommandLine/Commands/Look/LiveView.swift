@@ -66,7 +66,8 @@ struct LiveView {
             return 0
         }
         // Keep one line free for the cursor, or the terminal would scroll.
-        var lines = text.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
+        var lines = Program.plain(text).split(separator: "\n", omittingEmptySubsequences: false)
+            .dropLast()
         if let height = size?.height, lines.count >= height, height > 1 {
             lines = lines.prefix(height - 1)
         }

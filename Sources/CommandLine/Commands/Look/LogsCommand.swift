@@ -67,6 +67,6 @@ struct LogsCommand: ParsableCommand {
     }
 
     private func show(_ lines: [LogLine]) {
-        for line in lines { print(output.json ? line.json.text : line.text) }
+        for line in lines { Program.showPart(output.json ? line.json.text : line.text) }
     }
 }

@@ -16,7 +16,7 @@ struct ForegroundRun {
         var log = MergedLog(ensemble.servers, isColoured: Program.isColoured, fromStart: false)
         defer { BackupKeeper(ensemble.folder, binary: Program.path).stop() }
         while !interruption.wait(milliseconds: 50) {
-            for line in log.newLines() { print(line.text) }
+            for line in log.newLines() { Program.showPart(line.text) }
             // Without a terminal or reader the servers would run unwatched, so stop them as Ctrl-C
             // does.
             guard Program.isRead() else { break }
@@ -35,7 +35,7 @@ struct ForegroundRun {
         Program.note("stopping \(ids.count) servers")
         await supervisor.end()
         try stop()
-        for line in log.newLines() { print(line.text) }
+        for line in log.newLines() { Program.showPart(line.text) }
         _ = Program.isRead()
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Ensembles
+import Formats
 import Messages
 import SystemCalls
 
@@ -68,7 +69,12 @@ enum Program {
     /// Prints one of many lines of a result; `flush` must follow.
     static func showPart(_ text: String) {
         ReadingLine.hide()
-        print(text)
+        print(plain(text))
+    }
+
+    /// Returns text for standard output in which no part can give the terminal an order.
+    static func plain(_ text: String) -> String {
+        text.utf8.contains(0x1b) && isColoured ? PlainText.coloured(text) : PlainText.lines(text)
     }
 
     /// Flushes standard output.
@@ -91,7 +97,7 @@ enum Program {
     /// Prints progress and other text that is not the result, on standard error.
     static func note(_ line: String) {
         ReadingLine.hide()
-        noteWithoutNewline(wrapped(line, for: Descriptor.standardError) + "\n")
+        noteWithoutNewline(wrapped(PlainText.lines(line), for: Descriptor.standardError) + "\n")
     }
 
     static func note(_ message: Message) { note(text(message)) }

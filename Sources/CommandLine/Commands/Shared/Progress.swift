@@ -1,3 +1,4 @@
+import Formats
 import SystemCalls
 
 /// A progress line on standard error, for work that takes longer than half a second.
@@ -28,7 +29,7 @@ struct Progress {
         let tenths = Int((now - begun) * 10)
         let line = "\(what)\(detail), \(tenths / 10).\(tenths % 10) s"
         if isTerminal {
-            Program.noteWithoutNewline("\r\(line)\u{1b}[K")
+            Program.noteWithoutNewline("\r\(PlainText.line(line))\u{1b}[K")
         } else {
             Program.noteWithoutNewline(line + "\n")
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Formats
 
 /// The subcommand `aviary man`: a manual page made from the command tree that also parses the arguments.
 struct ManualCommand: ParsableCommand {
@@ -55,14 +56,7 @@ struct ManualCommand: ParsableCommand {
     /// Escapes text so that the formatter takes no character for a command.
     private static func roff(_ text: String) -> String {
         text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
-            var escaped = ""
-            for character in line {
-                switch character {
-                case "\\": escaped += "\\e"
-                case "-": escaped += "\\-"
-                default: escaped.append(character)
-                }
-            }
+            let escaped = line.escaping(["\\": "\\e", "-": "\\-"])
             return line.first == "." || line.first == "'" ? "\\&" + escaped : escaped
         }.joined(separator: "\n")
     }

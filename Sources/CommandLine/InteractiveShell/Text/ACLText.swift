@@ -1,5 +1,6 @@
 import AviaryJute
 import AviaryRecords
+import Formats
 
 // Access control lists in the form of zkCli: `scheme:id:perms,scheme:id:perms`.
 
@@ -54,5 +55,5 @@ func aclText(_ entry: ACL) -> String {
         (.create, "c"), (.delete, "d"), (.read, "r"), (.write, "w"), (.admin, "a"),
     ]
     let permissions = letters.filter { entry.permissions.contains($0.0) }.map(\.1).joined()
-    return "'\(entry.identity.scheme),'\(entry.identity.id)\n: \(permissions)"
+    return PlainText.line("'\(entry.identity.scheme),'\(entry.identity.id)") + "\n: \(permissions)"
 }

@@ -1,5 +1,6 @@
 // The backups that a folder has kept from earlier ensembles.
 
+import Formats
 import Storage
 
 /// Backups of other ensembles, set aside in the folder that a spec names: `FOLDER/earlier-IDENTITY`.
@@ -11,7 +12,7 @@ package enum EarlierBackups {
     /// Returns the name for the backup of an ensemble; `identity` is nil if the backup has none.
     package static func name(for identity: String?) -> String {
         // The identity comes from a file, and must not lead out of the folder.
-        prefix + (identity ?? "unnamed").replacing("/", with: "-")
+        prefix + (identity ?? "unnamed").escaping(["/": "-"])
     }
 
     /// Returns their paths, in the order of their names.

@@ -35,7 +35,8 @@ package final class StateStore: Sendable {
     /// Returns the store on this machine's disk.
     static func of(_ folder: EnsembleFolder) -> StateStore {
         let new = StateStore(folder, in: POSIXFileSystem()) {
-            try? Descriptor.write(Array("warning: \($0)\n".utf8), to: Descriptor.standardError)
+            try? Descriptor.write(
+                Array("warning: \(PlainText.lines($0))\n".utf8), to: Descriptor.standardError)
         } lock: {
             let lock = try ChangeLock.local("state.lock", of: folder, for: "status")
             return {

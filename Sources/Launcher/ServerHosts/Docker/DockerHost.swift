@@ -199,8 +199,8 @@ final class DockerHost: ServerHost {
         // The option is a line of CSV.
         let words = ["type=bind", "source=\(path)", "target=\(path)"]
         return (words + (isReadOnly ? ["readonly"] : [])).map { word in
-            word.contains { $0 == "," || $0 == "\"" }
-                ? "\"\(word.replacing("\"", with: "\"\""))\"" : word
+            word.utf8.contains(where: ",\"\r\n".utf8.contains)
+                ? "\"" + word.escaping(["\"": "\"\""]) + "\"" : word
         }.joined(separator: ",")
     }
 

@@ -1,6 +1,7 @@
 // A connection to a host by ssh. At its other end runs this same program, which is copied there
 // first.
 
+import Formats
 package import Messages
 package import Specs
 import SystemCalls
@@ -66,7 +67,7 @@ package struct HostConnection: ~Copyable {
         seconds: Double = timeoutSeconds
     ) throws(Refusal) -> ChildProgram {
         let command = program.command(
-            "exec \(HostProgram.quoted(program.remotePath)) host-service")
+            "exec \(ShellWord.quoted(program.remotePath)) host-service")
         return try greeted(words + [command], seconds: seconds)
     }
 
@@ -183,25 +184,20 @@ package struct HostProgram {
         remotePath = "\(directory)/bin/aviary-\(mark)"
     }
 
-    /// Returns the text as one word for a shell.
-    static func quoted(_ text: String) -> String {
-        "'" + text.replacing("'", with: "'\\''") + "'"
-    }
-
     /// Returns a command for the user's login shell.
-    ///
-    /// The shell can be any, because all of them accept a word in single quotes.
-    static func shell(_ command: String) -> String { "exec sh -c \(quoted(command))" }
+    static func shell(_ command: String) -> String {
+        "exec sh -c \(ShellWord.quotedForAnyShell(command))"
+    }
 
     /// Returns the same with the rights that the program needs.
     func command(_ script: String) -> String {
-        needsSudo ? "exec sudo -n sh -c \(Self.quoted(script))" : Self.shell(script)
+        needsSudo ? "exec sudo -n sh -c \(ShellWord.quotedForAnyShell(script))" : Self.shell(script)
     }
 
     /// A command that fails, and says why, if the program can neither be found nor be copied.
     var folderCheck: String {
         command(
-            "path=\(Self.quoted(remotePath)); [ -x \"$path\" ] && exit; "
+            "path=\(ShellWord.quoted(remotePath)); [ -x \"$path\" ] && exit; "
                 + "until [ -e \"$path/\" ]; do path=${path%/*}; done; [ -w \"$path/\" ] || { "
                 + "echo \"this user may not write to $path. Write 'sudo: true' or another directory under ssh in the spec\" >&2; exit 1; }"
         )
@@ -216,8 +212,8 @@ package struct HostProgram {
             throw LauncherError("\(path): \(error)")
         }
         defer { Descriptor.close(descriptor) }
-        let target = HostProgram.quoted(remotePath)
-        let folder = HostProgram.quoted(String(remotePath.prefix(upTo: lastSlash)))
+        let target = ShellWord.quoted(remotePath)
+        let folder = ShellWord.quoted(String(remotePath.prefix(upTo: lastSlash)))
         // With SELinux, systemd starts no program below /var/lib without this label.
         let command = command(
             kindCheck
@@ -254,7 +250,7 @@ package struct HostProgram {
     private var kindCheck: String {
         guard path == SSHHost.ownProgram || path == OwnProcess.program else { return "" }
         return
-            "if kind=$(uname -sm) && [ \"$kind\" != \(HostProgram.quoted(HostProgram.ownKind)) ]; "
+            "if kind=$(uname -sm) && [ \"$kind\" != \(ShellWord.quoted(HostProgram.ownKind)) ]; "
             + "then echo \"$kind\"; exit \(HostProgram.otherKindCode); fi; "
     }
 

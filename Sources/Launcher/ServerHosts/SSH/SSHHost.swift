@@ -2,6 +2,7 @@
 // other end (HostService) controls their processes.
 
 import Dispatch
+import Formats
 package import Messages
 package import ServerProbes
 package import Specs
@@ -174,7 +175,7 @@ package final class SSHHost: ServerHost {
     }
 
     package func command(_ words: [String], beside folder: ServerFolder) -> [String] {
-        let line = ([program.remotePath] + words).map(HostProgram.quoted).joined(separator: " ")
+        let line = ([program.remotePath] + words).map(ShellWord.quoted).joined(separator: " ")
         return HostConnection.ssh(host, settings) + [program.command("exec " + line)]
     }
 

@@ -112,19 +112,20 @@ package struct SystemdService {
         var all = variables + ["AVIARY_PID_FILE=\(path)/server.pid"]
         if !appends, !asUser { all.append("AVIARY_LOG_FILE=\(log)") }
         let environment = all.map { "Environment=\(SystemdText.quoted($0))\n" }.joined()
-        let output = appends ? "append:" + log.replacing("%", with: "%%") : "journal"
-        let (program, folder) = (SystemdText.quoted(binary), SystemdText.quoted(path))
+        let output = appends ? "append:" + SystemdText.unquoted(log) : "journal"
+        let (program, folder) = (SystemdText.argument(binary), SystemdText.argument(path))
         // systemd would open the log as root, in a folder of the user.
         let restricted = """
             /bin/sh -c 'exec "$$0" server "$$1/zoo.cfg" >>"$$1/server.log" 2>&1' \(program) \(folder)
             User=\(user ?? "")\(writable.joined())
             \(Self.restrictions)
             """
-        let plain = "\(program) server \(SystemdText.quoted(path + "/zoo.cfg"))"
+        let plain =
+            "\(SystemdText.quoted(binary)) server \(SystemdText.argument(path + "/zoo.cfg"))"
         return """
             \(SystemdService.mark)
             [Unit]
-            Description=ZooKeeper server \(id) in \(path.replacing("%", with: "%%"))
+            Description=ZooKeeper server \(id) in \(SystemdText.unquoted(path))
             After=network-online.target
             Wants=network-online.target
             \(SystemdText.mounts(for: [path] + dataFolders))

@@ -1,3 +1,5 @@
+import Configuration
+import Formats
 import Messages
 
 /// The users and passwords in Bitnami's variables, as a JAAS file and its keys in zoo.cfg.
@@ -73,8 +75,7 @@ struct ContainerLogins {
 
     private mutating func add(_ section: String, _ options: [(String, String)]) {
         func quoted(_ text: String) -> String {
-            let escapes: [Character: String] = ["\\": "\\\\", "\"": "\\\"", "\n": "\\n"]
-            return "\"" + text.map { escapes[$0] ?? String($0) }.joined() + "\""
+            "\"" + text.escaping(["\\": "\\\\", "\"": "\\\"", "\n": "\\n", "\r": "\\r"]) + "\""
         }
         let lines = options.map { "\n    \(quoted($0.0))=\(quoted($0.1))" }.joined()
         let module = "org.apache.zookeeper.server.auth.DigestLoginModule"
@@ -92,6 +93,19 @@ struct ContainerLogins {
         let file = folder + "zoo_jaas.conf"
         settings.set(ContainerLogins.fileKey, String(file), source)
         return [ContainerPlan.File(path: String(file), text: sections.joined(), isPrivate: true)]
+    }
+
+    /// Throws if `ALLOW_ANONYMOUS_LOGIN` asks for logins, and the server has none.
+    static func requireIfAsked(
+        in configuration: ServerConfiguration, _ environment: inout ContainerEnvironment
+    ) throws(ContainerProblems) {
+        let name = "ALLOW_ANONYMOUS_LOGIN"
+        guard let value = environment.place(name), !value.isEmpty, try !isOn(name, &environment),
+            configuration.access.loginFile == nil, configuration.access.schemesRequired.isEmpty
+        else { return }
+        throw ContainerProblems(
+            "\(name)=\(value), but the server has no logins, and would serve every client. Set "
+                + "ZOO_ENABLE_AUTH=yes with its users, or remove \(name)")
     }
 
     /// Throws if logins are on, because the user's own zoo.cfg would leave the server open.

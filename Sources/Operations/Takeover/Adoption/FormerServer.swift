@@ -53,8 +53,8 @@ extension FormerServer {
         values.merge(environment.values(with: PropertiesFile(text).entries)) { $1 }
         let lines = values.sorted { $0.key < $1.key }.map { key, value in
             let isPath = MountedFiles.isFile(key) || ["dataDir", "dataLogDir"].contains(key)
-            return
-                "\(key)=\((isPath && !value.isEmpty ? image.path(value) : value).replacing("\\", with: "\\\\"))\n"
+            let whole = isPath && !value.isEmpty ? image.path(value) : value
+            return "\(key)=\(PropertiesFile.escaped(whole, keepsUnicode: true))\n"
         }
         let members = try parsed.dynamicConfigFile.map {
             try DynamicFile.parse(image.text(of: $0) ?? "", file: $0)

@@ -78,7 +78,7 @@ struct UnitTakeover {
 
     /// Returns the text of the drop-in, with `settings` at its end.
     static func text(_ words: [String], settings: [String] = []) -> String {
-        let command = words.map { SystemdText.quoted($0) }.joined(separator: " ")
+        let command = SystemdText.command(words)
         let own = [
             "ExecStart=\(command)", "ExecReload=/bin/sh -c 'kill -USR1 $MAINPID'",
             "Restart=on-failure", "RestartSec=2", "LimitNICE=-4",
@@ -100,13 +100,7 @@ struct UnitTakeover {
         let hasOwnUser =
             shown.contains { !$0.isWhitespace } && !(dropIn?.contains("\nUser=") ?? false)
         let owner = hasOwnUser ? nil : server.ownerNames
-        let variables = server.serverVariables.map { variable in
-            let name = variable.prefix { $0 != "=" }
-            let value = variable.dropFirst(name.count + 1).map {
-                "\"\\$`".contains($0) ? "\\\($0)" : String($0)
-            }
-            return "\(name)=\"\(value.joined())\"\n"
-        }
+        let variables = server.serverVariables.map(SystemdText.fileLine)
         try PrivateFile.write(variables.joined(), to: optionsFile)
         // The script of the old server can have changed the folder.
         let places = [
@@ -115,7 +109,7 @@ struct UnitTakeover {
         return UnitTakeover.text(
             words,
             settings: (owner.map { ["User=\($0.name)", "Group=\($0.group)"] } ?? [])
-                + places.map { $0.replacing("%", with: "%%") })
+                + places.map(SystemdText.unquoted))
     }
 
     /// Lets a unit start nothing, because something else starts Aviary with this zoo.cfg.

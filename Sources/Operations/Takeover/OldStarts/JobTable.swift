@@ -1,6 +1,8 @@
 // The text of a crontab or of a start script. Lines that start a server become comments, and come
 // back as they were.
 
+import Formats
+
 /// A table of jobs, of which some may start the server at a client port.
 struct JobTable: Equatable {
     /// The format of the lines.
@@ -137,7 +139,7 @@ struct JobTable: Equatable {
         for job in jobs { table.lines[job.number - 1] = mark + job.line }
         guard let first = jobs.first, let command = try start(first.user) else { return table }
         // Cron takes a percent sign as the end of a line.
-        let escaped = command.replacing("%", with: "\\%")
+        let escaped = command.escaping(["%": "\\%"])
         let line =
             switch form {
             case .crontab: "@reboot \(escaped)"

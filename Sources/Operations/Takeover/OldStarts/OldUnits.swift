@@ -153,11 +153,11 @@ struct OldUnits {
         _ configuration: String, except unit: String?, on host: HostSystem
     ) -> [UnitTakeover] {
         guard host.hasSystemd, host.isRoot else { return [] }
-        let file = SystemdText.quoted(configuration)
+        let ends = [SystemdText.quoted, SystemdText.argument].map { " \($0(configuration))\n" }
         let folder = host.root + "/etc/systemd/system"
         return ((try? POSIXFileSystem().list(folder)) ?? []).sorted()
             .filter { $0.hasSuffix(".service.d") }
             .map { UnitTakeover(unit: String($0.dropLast(2)), host: host) }
-            .filter { $0.unit != unit && $0.dropIn?.contains(" \(file)\n") ?? false }
+            .filter { $0.unit != unit && ends.contains(where: ($0.dropIn ?? "").contains) }
     }
 }

@@ -1,4 +1,5 @@
 import CryptoExtras
+import Formats
 import NIOSSL
 import SwiftASN1
 import X509
@@ -40,7 +41,7 @@ struct ChainCertificate: Sendable {
         self.certificate = try Certificate(derEncoded: fields.forStrictParser())
     }
 
-    var name: String { LogText.short("\(certificate.subject)") }
+    var name: String { PlainText.short("\(certificate.subject)") }
     var isSelfIssued: Bool { certificate.subject == certificate.issuer }
 
     func hasIssued(_ other: ChainCertificate) -> Bool {

@@ -1,3 +1,4 @@
+import Formats
 import SwiftASN1
 import X509
 
@@ -33,7 +34,7 @@ struct ChainRules {
             }
             return try RequiredPolicies.refusal(of: chain)
         } catch {
-            return "an extension cannot be read: " + LogText.short("\(error)")
+            return "an extension cannot be read: " + PlainText.short("\(error)")
         }
     }
 
@@ -44,7 +45,7 @@ struct ChainRules {
         }
         let known = ChainCertificate.Extension.allCases.map(\.oid)
         return extensions.first { $0.critical && !known.contains($0.oid) }.map {
-            "\(each.name) has the unknown critical extension " + LogText.short("\($0.oid)")
+            "\(each.name) has the unknown critical extension " + PlainText.short("\($0.oid)")
         }
     }
 

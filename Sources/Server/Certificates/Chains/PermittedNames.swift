@@ -1,3 +1,4 @@
+import Formats
 import NIOCore
 import SwiftASN1
 import X509
@@ -33,7 +34,7 @@ struct PermittedNames {
             var all = try Self.names(of: each.certificate)
             if place == 0 { all += CertificateNames(each.certificate).hosts.compactMap(host) }
             guard let name = all.first(where: { !allows($0) }) else { continue }
-            return "the nameConstraints of \(issuer) do not allow " + LogText.short("\(name)")
+            return "the nameConstraints of \(issuer) do not allow " + PlainText.short("\(name)")
         }
         return nil
     }

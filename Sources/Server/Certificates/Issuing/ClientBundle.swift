@@ -1,3 +1,4 @@
+import Configuration
 import Storage
 import SystemCalls
 
@@ -18,7 +19,9 @@ package enum ClientBundle {
     package static func files(
         _ own: KeyAndCertificate, trusted: String, folder: String
     ) throws -> [File] {
-        let lines = javaSettings(folder: folder).map { "\($0.key)=\(escaped($0.value))\n" }
+        let lines = javaSettings(folder: folder).map {
+            "\($0.key)=\(PropertiesFile.escaped($0.value))\n"
+        }
         return [
             File(name: "ca.pem", bytes: Array(trusted.utf8), isSecret: false),
             File(name: "client.pem", bytes: Array(own.pem.utf8), isSecret: true),
@@ -53,14 +56,5 @@ package enum ClientBundle {
             ("zookeeper.ssl.keyStore.password", storePassword),
             ("zookeeper.ssl.trustStore.location", folder + "/ca.pem"),
         ]
-    }
-
-    /// Returns a value for a properties file, which Java reads as Latin-1.
-    private static func escaped(_ value: String) -> String {
-        value.utf16.map { unit in
-            (0x20..<0x7F).contains(unit) && unit != 0x5C
-                ? String(Unicode.Scalar(UInt8(unit)))
-                : "\\u" + String(0x10000 + Int(unit), radix: 16).dropFirst()
-        }.joined()
     }
 }

@@ -5,10 +5,10 @@
 
 import AviaryJute
 package import AviaryRecords
+import Formats
 
 extension ACL {
     private static let noteUser = "aviary.was:"
-    private static let escapes = [("%", "%25"), (":", "%3A"), (",", "%2C")]
 
     fileprivate var isNote: Bool {
         permissions.isEmpty && identity.scheme == "digest"
@@ -16,7 +16,7 @@ extension ACL {
     }
 
     fileprivate var note: ACL {
-        let id = Self.escapes.reduce(identity.id.description) { $0.replacing($1.0, with: $1.1) }
+        let id = identity.id.description.escaping(["%": "%25", ":": "%3A", ",": "%2C"])
         let text = "\(Self.noteUser)\(permissions.rawValue);\(identity.scheme);\(id)"
         return ACL(permissions: [], identity: Identity(scheme: "digest", id: ByteString(text)))
     }
@@ -24,10 +24,12 @@ extension ACL {
     /// The entry of which this one is the note.
     fileprivate var noted: ACL? {
         guard isNote else { return nil }
-        let parts = identity.id.description.dropFirst(Self.noteUser.count)
-            .split(separator: ";", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
+        let parts = identity.id.description.unicodeScalars.dropFirst(Self.noteUser.count)
+            .split(separator: ";", maxSplits: 2, omittingEmptySubsequences: false).map {
+                String($0)
+            }
         guard parts.count == 3, let bits = Int32(parts[0]) else { return nil }
-        let id = Self.escapes.reversed().reduce(parts[2]) { $0.replacing($1.1, with: $1.0) }
+        let id = PercentCoding.decodeLeniently(parts[2])
         return ACL(
             permissions: Permissions(rawValue: bits),
             identity: Identity(scheme: ByteString(parts[1]), id: ByteString(id)))

@@ -1,3 +1,5 @@
+import Formats
+
 /// The two forms in which a JVM takes options besides its command line, as java(1) describes them.
 package enum JavaWords {
     /// Cuts the value of a variable such as `JAVA_TOOL_OPTIONS` into options.
@@ -27,7 +29,7 @@ package enum JavaWords {
             let isPlain = !word.unicodeScalars.contains {
                 Blank.contains($0) || $0 == "'" || $0 == "\""
             }
-            return isPlain ? word : "'" + word.replacing("'", with: "'\"'\"'") + "'"
+            return isPlain ? word : "'" + word.escaping(["'": "'\"'\"'"]) + "'"
         }.joined(separator: " ")
     }
 

@@ -53,7 +53,7 @@ extension Replica {
     }
 
     private func logStranger(_ connection: Connection) {
-        let name = AuditEntry.onOneLine(name(of: connection) ?? "a client without a login")
+        let name = name(of: connection) ?? "a client without a login"
         logClosing(connection, "application", "\(name) is none of the ensemble's applications")
     }
 
@@ -116,7 +116,7 @@ extension Replica {
         }
         return Set(ending).sorted { ($0.end, $0.serial) < ($1.end, $1.serial) }.map {
             StandingWarning(
-                "a client uses the certificate \(AuditEntry.onOneLine($0.subject)), which \($0.end < time ? "expired" : "expires") on "
+                "a client uses the certificate \(PlainText.short($0.subject)), which \($0.end < time ? "expired" : "expires") on "
                     + "\(CalendarDate.parts(milliseconds: $0.end * 1000).date): it cannot reconnect with it then"
             )
         }

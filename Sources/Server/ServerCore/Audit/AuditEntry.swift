@@ -1,6 +1,7 @@
 import AviaryJute
 import AviaryRecords
 import Configuration
+import Formats
 import Tree
 
 // The audit log: one line for each change, with `key=value` pairs separated by tabs. The keys and
@@ -59,15 +60,10 @@ struct AuditEntry: Equatable {
     /// The end of the line, from `operation` on.
     var text: String {
         var text = "operation=\(operation)"
-        if let path { text += "\tznode=\(AuditEntry.onOneLine(path.description))" }
+        if let path { text += "\tznode=\(PlainText.line(path.description))" }
         if let type { text += "\tznode_type=\(type)" }
-        if let acl { text += "\tacl=\(AuditEntry.onOneLine(acl))" }
+        if let acl { text += "\tacl=\(PlainText.line(acl))" }
         return text
-    }
-
-    /// Replaces control characters, because a path could otherwise imitate another entry.
-    static func onOneLine(_ text: String) -> String {
-        String(String.UnicodeScalarView(text.unicodeScalars.map { $0.value < 0x20 ? "?" : $0 }))
     }
 }
 
@@ -80,7 +76,7 @@ extension Replica {
         let address = AddressCredential.text(of: connection.address)
         let who =
             "session=\(connection.session)\tuser="
-            + AuditEntry.onOneLine((users + [address]).joined(separator: ",")) + "\tip=\(address)"
+            + PlainText.line((users + [address]).joined(separator: ",")) + "\tip=\(address)"
         if code == .ok, case .multi(let results) = applied.result,
             results.contains(where: \.isError)
         {

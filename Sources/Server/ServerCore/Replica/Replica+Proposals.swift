@@ -2,6 +2,7 @@ import AviaryJute
 import AviaryMutants
 package import AviaryRecords
 import Configuration
+import Formats
 import Quorum
 import Storage
 import Tree
@@ -67,7 +68,12 @@ extension Replica {
                     to: successor, keepsMembers: keepsMembers, now: now.monotonicMilliseconds)
                     ?? false
             },
-            explain: { self.log(.warning, $0) })
+            explain: { [self] reason in
+                // Every client can cause these, so each text counts as one source.
+                let text = PlainText.shortened(reason, to: 600)
+                repeatedLines.line("reconfig", from: text, now: now.monotonicMilliseconds, text)
+                    .map { log(.warning, $0) }
+            })
     }
 
     /// Whether the peer still leads the epoch of this server's role; its effects can be waiting.

@@ -6,6 +6,9 @@ package import ServerCore
 ///
 /// Each line has the time, the level, the server and the message, as plain text or JSON.
 package struct ServerLog: Sendable {
+    /// The most scalars of a message.
+    private static let lengthMax = 8000
+
     private let name: String
     private let options: LogOptions
     /// Gets the messages in place of standard output, if there is one.
@@ -45,9 +48,13 @@ package struct ServerLog: Sendable {
     func line(_ level: LogLevel, _ message: String, wallMilliseconds: Int64) -> String {
         let (date, clock) = CalendarDate.parts(milliseconds: wallMilliseconds)
         let fraction = String(1000 + wallMilliseconds % 1000).dropFirst()
+        // An audit entry cleans its own fields. No other line has tabs, so none can imitate one.
+        let isAudit = message.hasPrefix("audit: ")
+        let message = isAudit ? message : PlainText.shortened(message, to: ServerLog.lengthMax)
         guard options.isJSON else {
+            let text = isAudit ? PlainText.fields(message) : PlainText.line(message)
             // The format is `2026-11-21 02:40:01,123`, in UTC.
-            return "\(date) \(clock),\(fraction) \(ServerLog.label(level)) [\(name)] \(message)\n"
+            return "\(date) \(clock),\(fraction) \(ServerLog.label(level)) [\(name)] \(text)\n"
         }
         let word = ServerLog.label(level).trimmingSuffix
         return "{\"time\":\"\(date)T\(clock).\(fraction)Z\",\"level\":\"\(word)\",\"server\":"

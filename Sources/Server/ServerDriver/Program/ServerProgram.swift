@@ -1,5 +1,6 @@
 import Certificates
 import Configuration
+import Formats
 import NIOCore
 import NIOPosix
 import ServerCore
@@ -147,7 +148,7 @@ package enum ServerProgram {
         let now = Clock.now().wallMilliseconds
         let serverLog = ServerLog(name: name, log)
         let json = serverLog.line(level, line, wallMilliseconds: now)
-        let text = log.isJSON ? json : line + "\n"
+        let text = log.isJSON ? json : PlainText.lines(line) + "\n"
         try? Descriptor.write(Array(text.utf8), to: Descriptor.standardError)
         log.copy?.write(text) { serverLog.notice(ofLost: $0) }
     }

@@ -1,5 +1,6 @@
 import Certificates
 import Configuration
+import Formats
 import NIOCore
 import NIOHTTP1
 import ServerCore
@@ -100,7 +101,7 @@ final class SpanSender {
             let reason = SpanBatch.reason(String(buffer: answer.body))
             problem =
                 "it answers with the HTTP status \(answer.status)"
-                + (reason.map { " (\(LogText.short($0)))" } ?? "")
+                + (reason.map { " (\(PlainText.short($0)))" } ?? "")
             pause = SpanSender.pause(retryAfter: answer.headers.first(name: "Retry-After"))
         case .failure(let error): problem = "\(error)"
         }
@@ -133,7 +134,7 @@ final class SpanSender {
         guard refused > 0 || reason != nil else { return }
         let text =
             "\(collector) (aviary.otlpEndpoint) has refused \(refused) of \(spanCount) spans: "
-            + LogText.short(reason ?? "it gives no reason")
+            + PlainText.short(reason ?? "it gives no reason")
         let now = Clock.now().monotonicMilliseconds
         if let line = repeatedLines.line("spans", from: "collector", now: now, text) {
             serverLog.write(.warning, line)
