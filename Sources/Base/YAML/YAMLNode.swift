@@ -50,4 +50,6 @@ package enum YAMLLimits {
     package static let depth = 100
     /// The most nodes, after every alias has been replaced by its value.
     package static let nodes = 20_000
+    /// The most bytes of all scalars, after the same replacement.
+    package static let expandedBytes = 4 << 20
 }

@@ -19,12 +19,14 @@ private struct Composer {
     struct Measured {
         var node: YAMLNode
         var count: Int
+        var bytes: Int
         var height: Int
     }
 
     let reader: EventReader
     var anchors: [String: Measured] = [:]
     var total = 0
+    var totalBytes = 0
 
     mutating func document() throws(YAMLError) -> YAMLNode {
         _ = try reader.next()  // The start of the stream.
@@ -45,8 +47,12 @@ private struct Composer {
         YAMLError(message: message, line: event.line, column: event.column)
     }
 
-    private mutating func count(_ nodes: Int, _ event: Event) throws(YAMLError) {
+    private mutating func count(_ nodes: Int, bytes: Int, _ event: Event) throws(YAMLError) {
         total += nodes
+        totalBytes += bytes
+        guard totalBytes <= YAMLLimits.expandedBytes else {
+            throw error("more than 4 MiB of text with aliases replaced", event)
+        }
         guard total <= YAMLLimits.nodes else {
             throw error("more than \(YAMLLimits.nodes) nodes with aliases replaced", event)
         }
@@ -61,15 +67,16 @@ private struct Composer {
             guard depth - 1 + known.height <= YAMLLimits.depth else {
                 throw error("nested deeper than \(YAMLLimits.depth)", event)
             }
-            try count(known.count, event)
+            try count(known.count, bytes: known.bytes, event)
             return known
         }
-        let before = total
-        try count(1, event)
+        let (before, bytesBefore) = (total, totalBytes)
+        try count(1, bytes: 0, event)
         var height = 1
         let content: YAMLNode.Content
         switch event.kind {
         case .scalar(let text, let isPlain):
+            try count(0, bytes: text.utf8.count, event)
             content = .scalar(text, isPlain: isPlain && event.tag != "tag:yaml.org,2002:str")
         case .sequenceStart: content = try sequence(depth: depth, height: &height)
         case .mappingStart: content = try mapping(depth: depth, height: &height)
@@ -77,7 +84,7 @@ private struct Composer {
         }
         let measured = Measured(
             node: YAMLNode(content: content, line: event.line, column: event.column),
-            count: total - before, height: height)
+            count: total - before, bytes: totalBytes - bytesBefore, height: height)
         if let anchor = event.anchor { anchors[anchor] = measured }
         return measured
     }

@@ -80,7 +80,7 @@ package struct SpecMistakes {
     /// If a line has a character that only looks like a space, that character is its only mistake.
     package func explaining(_ problems: [SpecProblem], isMapping: Bool) -> [SpecProblem] {
         let blanks = blanks
-        let problems = (problems + placeholders).sorted { $0.line < $1.line }
+        let problems = SpecProblem.first(of: (problems + placeholders).sorted { $0.line < $1.line })
         guard !blanks.isEmpty else { return problems }
         var found: [SpecProblem] = []
         for problem in problems {

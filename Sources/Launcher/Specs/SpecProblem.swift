@@ -1,5 +1,7 @@
 // A problem in a spec: what it is, where it is, and how the user sees it.
 
+import Formats
+
 /// A mistake in a spec, or a valid value that is probably not intended.
 package struct SpecProblem: Equatable, Sendable {
     /// Whether the spec can be used in spite of the problem.
@@ -21,13 +23,40 @@ package struct SpecProblem: Equatable, Sendable {
 
     /// Returns the problem as compilers print it: position, message, source line, and a caret.
     package func rendered(file: String, source: String) -> String {
-        let head = "\(file):\(line):\(column): \(severity.rawValue): \(message)"
+        let head =
+            "\(file):\(line):\(column): \(severity.rawValue): "
+            + PlainText.shortened(message, to: 2000)
         let lines = TextFile.lines(TextFile.withoutMark(source))
         guard lines.indices.contains(line - 1) else { return head }
-        let text = lines[line - 1]
-        var margin = ""
+        // Of a long line, only the part around the column is shown.
+        let skipped = column > 200 ? column - 60 : 0
+        let rest = lines[line - 1].dropFirst(skipped)
+        let text =
+            (skipped > 0 ? ["…"] : []) + Array(rest.prefix(240))
+            + (rest.dropFirst(240).isEmpty ? [] : ["…"])
         // Copy tabs into the margin, so that the caret is below the right character.
-        for scalar in text.prefix(column - 1) { margin += scalar == "\t" ? "\t" : " " }
-        return "\(head)\n\(String(text))\n\(margin)^"
+        let margin = text.prefix(column - 1 - skipped + (skipped > 0 ? 1 : 0)).map {
+            $0 == "\t" ? "\t" : " "
+        }
+        return "\(head)\n\(String(String.UnicodeScalarView(text)))\n\(margin.joined())^"
+    }
+
+    /// The most errors that are reported, and the most warnings.
+    package static let countMax = 50
+
+    /// Returns the first problems of each severity, and one that says how many are left out.
+    static func first(of all: [SpecProblem]) -> [SpecProblem] {
+        var (kept, seen) = ([SpecProblem](), [Severity: Int]())
+        for var problem in all {
+            let before = seen[problem.severity, default: 0]
+            seen[problem.severity] = before + 1
+            if before == countMax {
+                let rest = all.count { $0.severity == problem.severity } - countMax
+                problem.message =
+                    "not shown, from here on: " + rest.counted("more \(problem.severity.rawValue)")
+            }
+            if before <= countMax { kept.append(problem) }
+        }
+        return kept
     }
 }

@@ -183,7 +183,9 @@ package struct SpecReader {
                     + place
             } else if !KnownKeys.isKnown(entry.key) || !SpecReader.isPlainKey(entry.key) {
                 complaint = "unknown key \(entry.key) of zoo.cfg"
-                if let nearest = KnownKeys.nearest(to: entry.key) {
+                if problems.count < SpecProblem.countMax,
+                    let nearest = KnownKeys.nearest(to: entry.key)
+                {
                     complaint? += "; did you mean \(nearest)?"
                 }
             }

@@ -1,3 +1,5 @@
+import Formats
+
 /// An error or a warning about a configuration.
 package struct ConfigurationProblem: Error, Equatable, Sendable {
     /// Whether the server can still start: it can with a warning.
@@ -24,7 +26,8 @@ extension ConfigurationProblem: CustomStringConvertible {
     /// The text `file:line: error: message`.
     package var description: String {
         let place = line.map { "\(file):\($0)" } ?? file
-        return "\(place): \(severity == .error ? "error" : "warning"): \(message)"
+        return "\(place): \(severity == .error ? "error" : "warning"): "
+            + PlainText.shortened(message, to: 2000)
     }
 }
 
@@ -32,14 +35,12 @@ extension ConfigurationProblem: CustomStringConvertible {
 package enum NearestWord {
     /// Returns the candidate with the fewest edits; nil if none is similar enough.
     package static func of(_ word: String, in candidates: some Sequence<String>) -> String? {
-        let wanted = word.lowercased()
-        var best: (word: String, distance: Int)?
-        for candidate in candidates.sorted() {
-            let distance = distance(Array(wanted.utf8), Array(candidate.lowercased().utf8))
-            if distance < best?.distance ?? .max { best = (candidate, distance) }
-        }
-        guard let best, best.distance <= max(1, wanted.utf8.count / 3) else { return nil }
-        return best.word
+        let wanted = Array(word.lowercased().utf8)
+        let editsMax = max(1, wanted.count / 3)
+        // Each byte that one word has more than the other is an edit.
+        return candidates.filter { abs($0.utf8.count - wanted.count) <= editsMax }
+            .map { (edits: distance(wanted, Array($0.lowercased().utf8)), word: $0) }
+            .filter { $0.edits <= editsMax }.min { $0 < $1 }?.word
     }
 
     /// Returns the number of insertions, deletions, replacements and swaps of neighbours between two

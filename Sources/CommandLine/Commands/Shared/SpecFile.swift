@@ -30,9 +30,12 @@ enum SpecFile {
         }
         let errors = problems.filter { $0.severity == .error }
         guard errors.isEmpty, let spec else {
+            let count =
+                errors.count > SpecProblem.countMax
+                ? "many mistakes" : errors.count.counted("mistake")
             throw LauncherError(
                 .wrong,
-                "\(errors.count) mistake\(errors.count == 1 ? "" : "s") in \(path); "
+                "\(count) in \(path); "
                     ++ "'\(run: .schema)' prints the format of a spec")
         }
         return spec

@@ -58,7 +58,8 @@ package final class POSIXFileSystem: FileSystem {
     package func open(_ path: String, _ mode: OpenMode) throws(StorageError) -> any FileHandle {
         let flags =
             switch mode {
-            case .read: O_RDONLY
+            // A named pipe without a writer would block here.
+            case .read: O_RDONLY | O_NONBLOCK
             case .update: O_RDWR
             case .replace: O_RDWR | O_CREAT | O_TRUNC
             case .privately: O_RDWR | O_CREAT
@@ -68,7 +69,11 @@ package final class POSIXFileSystem: FileSystem {
         guard descriptor >= 0 else {
             throw StorageError(errno: errno, "cannot be opened", path: path)
         }
-        return POSIXFileHandle(descriptor, path: path)
+        let file = POSIXFileHandle(descriptor, path: path)
+        guard mode != .read || !POSIX.isStream(descriptor) else {
+            throw StorageError(.refused, "is a pipe or a device, and a file is needed", path: path)
+        }
+        return file
     }
 
     /// Renames a file, and replaces any file with the new name.
@@ -144,6 +149,15 @@ package final class POSIXFileSystem: FileSystem {
 
 /// System calls with the same names as methods of `POSIXFileSystem`.
 enum POSIX {
+    /// Whether a descriptor has content but no size, so that it would pass for an empty file.
+    static func isStream(_ descriptor: Int32) -> Bool {
+        var (status, null) = (stat(), stat())
+        guard unsafe fstat(descriptor, &status) == 0,
+            [S_IFIFO, S_IFCHR, S_IFBLK].contains(status.st_mode & S_IFMT)
+        else { return false }
+        return unsafe stat("/dev/null", &null) != 0 || status.st_rdev != null.st_rdev
+    }
+
     static func open(_ path: String, _ flags: Int32, _ mode: mode_t) -> Int32 {
         #if canImport(Glibc)
             unsafe Glibc.open(path, flags, mode)
