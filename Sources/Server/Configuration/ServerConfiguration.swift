@@ -179,6 +179,7 @@ extension ServerConfiguration {
             PropertiesFile(text), file: file, options: options.settings,
             isStart: environment.isStart)
         parser.run()
+        parser.refuseUnprefixed(options.ofJava)
         if environment.forbidsNewDirectories { parser.configuration.createsDirectories = false }
         return (parser.configuration, parser.problems + environment.notes())
     }

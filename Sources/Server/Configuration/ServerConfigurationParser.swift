@@ -2,12 +2,18 @@ import AviaryRecords
 
 /// Reads the entries of a zoo.cfg, one at a time.
 struct ServerConfigurationParser {
+    /// The most problems; a file with more is some other file.
+    private static let problemCountMax = 200
+
     let properties: PropertiesFile
     private let file: String
     var configuration = ServerConfiguration()
     var problems: [ConfigurationProblem] = []
     /// Accepted keys without effect, by the reason.
     private var withoutEffect: [String: [PropertiesFile.Entry]] = [:]
+
+    /// The number of accepted keys that were compared with all known ones, which takes time.
+    private var doubted = 0
 
     /// The options of the process.
     ///
@@ -32,7 +38,14 @@ struct ServerConfigurationParser {
         var last: [String: PropertiesFile.Entry] = [:]
         for entry in properties.entries { last[entry.key] = entry }
         for entry in options where last[entry.key] == nil { readExplaining(entry) }
-        for entry in properties.entries where last[entry.key] == entry { readExplaining(entry) }
+        for entry in properties.entries where last[entry.key] == entry {
+            guard problems.count + doubted < Self.problemCountMax else {
+                return error(
+                    "the lines before this one have \(Self.problemCountMax) problems, which is the "
+                        + "limit. Is this a zoo.cfg?", entry)
+            }
+            readExplaining(entry)
+        }
         finish()
     }
 
@@ -82,19 +95,41 @@ struct ServerConfigurationParser {
         }
         if let row = ConfigurationKey.all[key] { return row.read(&self, entry) }
         if readAccessFamily(key, entry) || readTLSFamily(key, entry) { return }
+        let nearest = KnownKeys.nearest(to: key)
+        if let nearest, SecurityKeys.closing.contains(nearest), !isSet(nearest) {
+            return error(
+                "unknown key \(entry.key); did you mean \(nearest)? The server does not start, "
+                    + "because it could be open. Correct or remove the key", entry)
+        }
         if let reason = KnownKeys.reasonForNoEffect(key) {
+            doubted += 1
             return withoutEffect[reason, default: []].append(entry)
         }
-        if KnownKeys.isKnown(key) { return }
         if Membership.isKey(key.lowercased()) {
             return error("you wrote \(entry.key), the key is \(key.lowercased())", entry)
         }
-        let nearest = KnownKeys.nearest(to: key)
         if let nearest, nearest.lowercased() == key.lowercased() {
             return warn(
                 "you wrote \(entry.key), the key is \(nearest): this line has no effect", entry)
         }
         warn("unknown key \(entry.key)\(nearest.map { "; did you mean \($0)?" } ?? "")", entry)
+    }
+
+    private func isSet(_ key: String) -> Bool {
+        (options + properties.entries).contains { $0.key == key || $0.key == "zookeeper." + key }
+    }
+
+    /// Refuses options of the process that would close the server if they had their prefix.
+    mutating func refuseUnprefixed(_ names: [String]) {
+        for name in names where name.hasPrefix("-D") {
+            let key = String(name.dropFirst(2))
+            guard SecurityKeys.closing.contains(key), JavaOptions.key(ofProperty: key) == nil,
+                !isSet(key)
+            else { continue }
+            error(
+                "this option has no effect, so the server could be open. Write -Dzookeeper.\(key), or remove it",
+                PropertiesFile.Entry(key: key, value: "", line: 0, option: name))
+        }
     }
 
     private mutating func finish() {

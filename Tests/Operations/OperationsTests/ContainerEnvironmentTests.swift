@@ -318,3 +318,12 @@ func `the same number for two servers is refused`(list: String, variables: [Stri
         #expect(text.contains("`\(variable.name)`"), "\(variable.name) is not documented")
     }
 }
+
+@Test func `a container that must not serve anonymous clients needs logins`() throws {
+    #expect(throws: ContainerProblems.self) { try plan(["ALLOW_ANONYMOUS_LOGIN": "no"]) }
+    let closed = try plan([
+        "ALLOW_ANONYMOUS_LOGIN": "no", "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann",
+        "ZOO_SERVER_PASSWORDS": "secret",
+    ])
+    #expect(closed.rootUsers == ["ann"])
+}

@@ -123,7 +123,7 @@ struct ContainerVariable {
         ("ZOO_PROMETHEUS_METRICS_PORT_NUMBER", .key("metricsProvider.httpPort")),
         ("ZOO_LOG_LEVEL", .logLevel), ("ZOO_HEAP_SIZE", .withoutEffect(noJava)),
         ("ZOO_FIPS_MODE", .withoutEffect(noJava)), ("ZOO_HC_TIMEOUT", .accepted),
-        ("ALLOW_ANONYMOUS_LOGIN", .accepted), ("BITNAMI_DEBUG", .accepted),
+        ("ALLOW_ANONYMOUS_LOGIN", .place), ("BITNAMI_DEBUG", .accepted),
         ("ZOO_ENABLE_AUTH", .place), ("ZOO_ENABLE_QUORUM_AUTH", .place),
         ("ZOO_TLS_CLIENT_ENABLE", .clientTLS),
         ("ZOO_TLS_CLIENT_AUTH", .key("ssl.clientAuth")),

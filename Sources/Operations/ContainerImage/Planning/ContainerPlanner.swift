@@ -176,6 +176,7 @@ struct ContainerServerPlanner {
         }
         problems = configuration.checkMembers(file: path)
         guard !problems.contains(where: { $0.severity == .error }) else { return plan }
+        try ContainerLogins.requireIfAsked(in: configuration, &environment)
         let names = Set(ignored.all.map(\.source)).sorted()
         if !names.isEmpty {
             notes.append(
@@ -228,6 +229,7 @@ struct ContainerServerPlanner {
         }
         setFoundingID()
         let configuration = try parse(path)
+        try ContainerLogins.requireIfAsked(in: configuration, &environment)
         var plan = ContainerPlan(.serve(configuration: path))
         plan.variables = environment.serverVariables
         plan.log = environment.log

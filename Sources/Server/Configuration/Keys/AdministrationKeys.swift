@@ -70,7 +70,7 @@ extension ConfigurationKey {
         .flag("admin.needClientAuth", \.admin.needsClientCertificate, .java)
             .means("Whether callers with TLS must show a certificate at the admin port."),
         .flag(AdminConfiguration.rootACLKey, \.admin.trustsRootACL)
-            .means("Whether all rights on `/` make an administrator on a secured server too."),
+            .means("Whether all rights on `/` make an administrator, as in Apache ZooKeeper."),
         .flag("IPAuthenticationProvider.usexforwardedfor", \.admin.trustsForwardedFor, .java)
             .means("Whether the admin port takes the caller's address from `X-Forwarded-For`."),
         .flag("audit.enable", \.isAudited, .java, .live)
@@ -117,13 +117,19 @@ extension ConfigurationKey {
 extension ServerConfigurationParser {
     /// Reads a flag as Java does: every value except `true` is false.
     ///
-    /// Warns about values other than `true` and `false`.
+    /// Other values than `true` and `false` get a warning, or an error if they could leave the server open.
     mutating func lenientFlag(_ value: String, _ entry: PropertiesFile.Entry) -> Bool {
         let lowercase = value.lowercased()
-        if lowercase != "true", lowercase != "false" {
+        guard lowercase != "true", lowercase != "false" else { return lowercase == "true" }
+        let key = entry.key.trimmingPrefix("zookeeper.")
+        if SecurityKeys.closing.contains(String(key)), FlagKey.meant(by: value) != false {
+            error(
+                "\(entry.key)=\(value): it must be true or false, or the server could be open",
+                entry)
+        } else {
             warn("\(entry.key)=\(value) means false: write true or false", entry)
         }
-        return lowercase == "true"
+        return false
     }
 
     fileprivate mutating func readCommandURL(_ value: String, _ entry: PropertiesFile.Entry) {

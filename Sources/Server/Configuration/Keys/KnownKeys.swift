@@ -96,8 +96,11 @@ package enum KnownKeys {
 
     /// Returns the most similar known key; nil if none is similar enough.
     package static func nearest(to key: String) -> String? {
-        NearestWord.of(key, in: read.union(withoutCounterpart).union(alwaysOn))
+        NearestWord.of(key, in: names)
     }
+
+    private static let names = read.union(withoutCounterpart).union(alwaysOn).union(
+        SecurityKeys.ofTLS)
 
     /// All keys, for the manual and for editors.
     package static var json: JSONValue {
