@@ -12,9 +12,6 @@ struct ServerConfigurationParser {
     /// Accepted keys without effect, by the reason.
     private var withoutEffect: [String: [PropertiesFile.Entry]] = [:]
 
-    /// The number of accepted keys that were compared with all known ones, which takes time.
-    private var doubted = 0
-
     /// The options of the process.
     ///
     /// The file takes precedence.
@@ -39,7 +36,7 @@ struct ServerConfigurationParser {
         for entry in properties.entries { last[entry.key] = entry }
         for entry in options where last[entry.key] == nil { readExplaining(entry) }
         for entry in properties.entries where last[entry.key] == entry {
-            guard problems.count + doubted < Self.problemCountMax else {
+            guard problems.count < Self.problemCountMax else {
                 return error(
                     "the lines before this one have \(Self.problemCountMax) problems, which is the "
                         + "limit. Is this a zoo.cfg?", entry)
@@ -95,14 +92,16 @@ struct ServerConfigurationParser {
         }
         if let row = ConfigurationKey.all[key] { return row.read(&self, entry) }
         if readAccessFamily(key, entry) || readTLSFamily(key, entry) { return }
-        let nearest = KnownKeys.nearest(to: key)
+        // Most keys resemble no security key, and a file may have many that need no suggestion.
+        let isAccepted = KnownKeys.reasonForNoEffect(key) != nil
+        let isFar = isAccepted && NearestWord.of(key, in: SecurityKeys.closing) == nil
+        let nearest = isFar ? nil : KnownKeys.nearest(to: key)
         if let nearest, SecurityKeys.closing.contains(nearest), !isSet(nearest) {
             return error(
                 "unknown key \(entry.key); did you mean \(nearest)? The server does not start, "
                     + "because it could be open. Correct or remove the key", entry)
         }
         if let reason = KnownKeys.reasonForNoEffect(key) {
-            doubted += 1
             return withoutEffect[reason, default: []].append(entry)
         }
         if Membership.isKey(key.lowercased()) {

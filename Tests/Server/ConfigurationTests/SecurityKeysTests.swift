@@ -58,12 +58,9 @@ struct SecurityKeysTests {
         }
     }
 
-    @Test(arguments: ["key", "ssl.key"]) func `a file with very many strange keys is refused`(
-        start: String
-    ) {
-        let found = errors((1...5000).map { "\(start)\($0)=1\n" }.joined())
-        #expect(
-            found.count == 1 && found[0].hasPrefix("zoo.cfg:202: error")
-                && found[0].contains("limit"))
+    @Test func `a file with very many problems is refused, but not for keys without effect`() {
+        let found = errors((1...5000).map { "key\($0)=1\n" }.joined())
+        #expect(found.map { $0.hasPrefix("zoo.cfg:202: error") && $0.contains("limit") } == [true])
+        #expect(errors((1...300).map { "metricsProvider.key\($0)=1\n" }.joined()) == [])
     }
 }
