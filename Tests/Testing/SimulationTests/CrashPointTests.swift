@@ -6,17 +6,17 @@ import Testing
 
 /// Crash points that few runs reach, with seeds from `simulate --power-losses --first 5000 --seeds 1000`.
 private let rare: [CrashPoint: UInt64] = [
-    CrashPoint(.remove, .snapshot, .starting): 5127,
+    CrashPoint(.remove, .snapshot, .starting): 5226,
     CrashPoint(.truncate, .log, .recovering): 5018,
     CrashPoint(.sync, .log, .recovering): 5018,
-    CrashPoint(.remove, .log, .recovering): 5094,
+    CrashPoint(.remove, .log, .recovering): 5159,
     CrashPoint(.remove, .log, .saving): 5026,
     CrashPoint(.remove, .snapshot, .snapshotting): 5002,
-    CrashPoint(.truncate, .log, .truncating): 5019,
-    CrashPoint(.sync, .log, .truncating): 5019,
-    CrashPoint(.remove, .log, .truncating): 5059,
-    CrashPoint(.remove, .snapshot, .truncating): 5063,
-    CrashPoint(.syncDirectory, .other, .truncating): 5059,
+    CrashPoint(.truncate, .log, .truncating): 5066,
+    CrashPoint(.sync, .log, .truncating): 5066,
+    CrashPoint(.remove, .log, .truncating): 5080,
+    CrashPoint(.remove, .snapshot, .truncating): 5066,
+    CrashPoint(.syncDirectory, .other, .truncating): 5066,
 ]
 
 @Test(.enabled(if: Part.has(3)))

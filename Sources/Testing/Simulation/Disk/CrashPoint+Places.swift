@@ -46,7 +46,8 @@ extension CrashPoint {
             .promising,
             [
                 (.acceptedEpoch, replacing), (.currentEpoch, replacing),
-                (.other, [.syncDirectory]),
+                // The stored member lists.
+                (.other, [.create, .write, .sync, .rename, .syncDirectory]),
             ]
         ),
         (.settingAside, [(.former, replacing + [.makeDirectory, .syncDirectory])]),
