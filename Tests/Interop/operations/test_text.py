@@ -21,6 +21,7 @@ def texts(count: int) -> list[str]:
     return ["".join(chance.choices(PIECES, k=chance.randint(1, 12))) + "z" for _ in range(count)]
 
 
+@pytest.mark.machine
 def test_systemd_reads_the_folders_of_a_spec_as_they_are(machine: Any, tmp_path: pathlib.Path) -> None:
     programs, folders = tmp_path / "programs", [f"/srv/{number}{text}" for number, text in enumerate(texts(24))]
     servers = [{"id": number + 1, "dataDir": folder} for number, folder in enumerate(folders)]
