@@ -35,7 +35,7 @@ package struct BackupFiles: Sendable {
             let other = isOfServer ? "another folder, on another disk" : "an empty folder"
             throw LauncherError(.misused, "\(obstacle). Choose \(other)")
         }
-        try fileSystem.makeDirectory(observer)
+        try fileSystem.makePrivateDirectory(observer)
     }
 
     /// Locks the folder of a backup.

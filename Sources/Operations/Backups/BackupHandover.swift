@@ -88,7 +88,7 @@ package struct BackupHandover {
         _ = try LauncherFile.text("\(path)/\(BackupFolder.ensembleFile)")
         let place = try destination()
         // The observer's folder names the owner, so its move ends the handover.
-        try fileSystem.makeDirectory(BackupParts(path: path).observer)
+        try fileSystem.makePrivateDirectory(BackupParts(path: path).observer)
         for name in try contents() + ["observer"] {
             try SetAside.move("\(path)/\(name)", into: place, as: name, in: fileSystem)
         }

@@ -36,7 +36,8 @@ struct BackupParts: Sendable {
 
     private func make(_ number: Int) throws(StorageError) -> String {
         let place = BackupFolder.place(number, in: path)
-        try fileSystem.makeDirectory(place + "/version-2")
+        try fileSystem.makePrivateDirectory(place)
+        try fileSystem.makePrivateDirectory(place + "/version-2")
         return place
     }
 }

@@ -80,7 +80,7 @@ final class ClientCollector: Sendable {
         let fileSystem = POSIXFileSystem()
         let directory = BackupFolder.clientsFolder(of: part) + "/\(server)"
         do throws(StorageError) {
-            try fileSystem.makeDirectory(directory)
+            try fileSystem.makePrivateDirectory(directory)
             var latest = Int64.min
             try ClientRecordFile.read(directory, of: fileSystem) { latest = max(latest, $0.time) }
             return Copy(

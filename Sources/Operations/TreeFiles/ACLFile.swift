@@ -87,11 +87,6 @@ package enum ACLFile {
 }
 
 extension [ACL] {
-    /// Whether every client may read the znode.
-    var isPublic: Bool {
-        contains { $0.identity == .anyone && $0.permissions.contains(.read) }
-    }
-
     /// Whether the server has hidden the hashes of passwords, because this client may not change
     /// the ACL.
     var isMasked: Bool {

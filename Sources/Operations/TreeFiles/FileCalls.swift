@@ -24,6 +24,8 @@ enum FileKind: Equatable {
 }
 
 /// Calls that create files, and never replace one.
+///
+/// Only the owner can read them: even a znode with an open ACL may need a certificate or a login.
 enum NewFile {
     /// Returns the directory of a file.
     static func parent(of path: String) -> String {
@@ -32,17 +34,17 @@ enum NewFile {
     }
 
     /// Writes a new file; returns the error, or nil.
-    static func write(_ bytes: [UInt8], to path: String, isPublic: Bool) -> SystemError? {
+    static func write(_ bytes: [UInt8], to path: String) -> SystemError? {
         do {
-            try Files.create(path, with: bytes, mode: isPublic ? 0o644 : 0o600)
+            try Files.create(path, with: bytes, mode: 0o600)
             return nil
         } catch { return error }
     }
 
     /// Makes a directory; returns the error, or nil.
-    static func makeDirectory(_ path: String, isPublic: Bool) -> SystemError? {
+    static func makeDirectory(_ path: String) -> SystemError? {
         do {
-            try Files.makeDirectory(path, mode: isPublic ? 0o755 : 0o700)
+            try Files.makeDirectory(path, mode: 0o700)
             return nil
         } catch { return error }
     }

@@ -31,13 +31,12 @@ struct FolderWriter {
 
     /// Writes a znode.
     ///
-    /// `acl` is nil if the znode has the ACL of its parent. A file that not every client may read as
-    /// a znode is readable only by its owner.
-    func write(_ data: [UInt8]?, acl: [ACL]?, isPublic: Bool, to place: String) throws {
+    /// `acl` is nil if the znode has the ACL of its parent.
+    func write(_ data: [UInt8]?, acl: [ACL]?, to place: String) throws {
         guard acl != nil || data == nil else {
-            return try create(place) { NewFile.write(data ?? [], to: place, isPublic: isPublic) }
+            return try create(place) { NewFile.write(data ?? [], to: place) }
         }
-        try create(place) { NewFile.makeDirectory(place, isPublic: isPublic) }
+        try create(place) { NewFile.makeDirectory(place) }
         var files: [(name: String, bytes: [UInt8])] = []
         if let acl { files.append((SpecialFile.acl, Array(ACLFile.text(of: acl).utf8))) }
         if data != [] {
@@ -45,7 +44,7 @@ struct FolderWriter {
         }
         for file in files {
             let path = place + "/" + file.name
-            try create(path) { NewFile.write(file.bytes, to: path, isPublic: isPublic) }
+            try create(path) { NewFile.write(file.bytes, to: path) }
         }
     }
 
@@ -72,12 +71,11 @@ struct FolderWriter {
     /// name.
     private func makeDirectory(_ place: String) throws {
         guard case .file(let size) = try FileKind.of(place) else {
-            return try create(place) { NewFile.makeDirectory(place, isPublic: true) }
+            return try create(place) { NewFile.makeDirectory(place) }
         }
         let aside = folder + "/" + SpecialFile.unfinished + "-data"
-        let isPublic = (FileStatus(place)?.mode ?? 0) & 0o004 != 0
         try fileSystem.rename(place, to: aside)
-        try create(place) { NewFile.makeDirectory(place, isPublic: isPublic) }
+        try create(place) { NewFile.makeDirectory(place) }
         if size == 0 {
             try fileSystem.remove(aside)
         } else {
@@ -101,7 +99,7 @@ struct FolderWriter {
         // Git would replace line ends in the data if its user has chosen that for text.
         let attributes = folder + "/.gitattributes"
         if try !fileSystem.exists(attributes) {
-            _ = NewFile.write(Array("* -text\n".utf8), to: attributes, isPublic: true)
+            _ = NewFile.write(Array("* -text\n".utf8), to: attributes)
         }
     }
 }

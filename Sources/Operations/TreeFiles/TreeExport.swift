@@ -72,7 +72,6 @@ package struct TreeExport: Sendable {
     ) throws {
         try znode.requireACL(of: path)
         let isInherited = inherited?.isEquivalent(to: znode.acl) ?? false
-        try writer.write(
-            znode.data, acl: isInherited ? nil : znode.acl, isPublic: znode.acl.isPublic, to: place)
+        try writer.write(znode.data, acl: isInherited ? nil : znode.acl, to: place)
     }
 }

@@ -27,7 +27,7 @@ extension Restoration {
         ending sessions: Set<SessionID>?, at time: Int64
     ) throws {
         for directory in [directories.snapshots, directories.logs] {
-            try fileSystem.makeDirectory(directory)
+            try fileSystem.makePrivateDirectory(directory)
             let names = try fileSystem.list(directory)
             if let name = names.first(where: { $0.hasPrefix("log.") || $0.hasPrefix("snapshot.") })
             {

@@ -52,14 +52,14 @@ package struct DataDirectories: Equatable, Sendable {
     }
 
     private func make(in fileSystem: any FileSystem, isCreating: Bool) throws(StorageError) {
-        for directory in [snapshots, logs] where try !fileSystem.exists(directory) {
-            guard isCreating else {
+        for directory in [snapshots, logs] {
+            guard try fileSystem.exists(directory) || isCreating else {
                 throw StorageError(
                     .notFound, "is missing, and datadir.autocreate is off", path: directory,
                     advice: "create it; or remove ZOO_DATADIR_AUTOCREATE_DISABLE from the "
                         + "environment and datadir.autocreate=false from zoo.cfg")
             }
-            try fileSystem.makeDirectory(directory)
+            try fileSystem.makePrivateDirectory(directory)
         }
     }
 }

@@ -8,7 +8,7 @@ package enum AtomicFile {
     /// Until the new content is complete, it is in `<path>.tmp`, as in Apache ZooKeeper, which may
     /// take it from there after a crash.
     package static func write(
-        _ content: [UInt8], to path: String, in fileSystem: any FileSystem
+        _ content: [UInt8], to path: String, in fileSystem: any FileSystem, isPrivate: Bool = false
     ) throws(StorageError) {
         if Mutant.filesWrittenInPlace.isOn {
             let file = try fileSystem.open(path, .replace)
@@ -16,7 +16,8 @@ package enum AtomicFile {
         }
         let temporary = path + ".tmp"
         do throws(StorageError) {
-            let file = try fileSystem.open(temporary, .replace)
+            if isPrivate { try remove(temporary, in: fileSystem) }
+            let file = try fileSystem.open(temporary, isPrivate ? .privately : .replace)
             try file.write(content.rawSpan, at: 0)
             try file.sync()
             try fileSystem.rename(temporary, to: path)
@@ -43,7 +44,7 @@ package enum AtomicFile {
     }
 
     /// Removes the file at `path`, if there is one; durable on return.
-    static func remove(_ path: String, in fileSystem: any FileSystem) throws(StorageError) {
+    package static func remove(_ path: String, in fileSystem: any FileSystem) throws(StorageError) {
         guard try fileSystem.exists(path) else { return }
         try fileSystem.remove(path)
         try fileSystem.syncDirectory(parent(of: path))

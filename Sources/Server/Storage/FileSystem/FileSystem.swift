@@ -28,6 +28,8 @@ package protocol FileSystem: AnyObject, Sendable {
     func removeDirectory(_ path: String) throws(StorageError)
     /// Makes a directory and its missing parents; does nothing if it exists.
     func makeDirectory(_ path: String) throws(StorageError)
+    /// Does the same for a directory with data, which other users must not read.
+    func makePrivateDirectory(_ path: String) throws(StorageError)
     /// Makes the names in a directory durable.
     func syncDirectory(_ path: String) throws(StorageError)
     /// Returns how many more bytes fit on the disk of `path`.
@@ -35,6 +37,11 @@ package protocol FileSystem: AnyObject, Sendable {
 }
 
 extension FileSystem {
+    /// Does what `makeDirectory` does; only the real file system has users.
+    package func makePrivateDirectory(_ path: String) throws(StorageError) {
+        try makeDirectory(path)
+    }
+
     /// Makes a copy.
     package func link(_ path: String, to newPath: String) throws(StorageError) {
         try copy(0..<size(of: path), of: path, to: newPath)

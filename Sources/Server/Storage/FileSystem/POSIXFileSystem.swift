@@ -64,7 +64,7 @@ package final class POSIXFileSystem: FileSystem {
             case .replace: O_RDWR | O_CREAT | O_TRUNC
             case .privately: O_RDWR | O_CREAT
             }
-        let rights: mode_t = mode == .privately ? 0o600 : 0o644
+        let rights: mode_t = mode == .replace ? Self.limited(0o644, at: path) : 0o600
         let descriptor = retryingInterrupted { POSIX.open(path, flags | O_CLOEXEC, rights) }
         guard descriptor >= 0 else {
             throw StorageError(errno: errno, "cannot be opened", path: path)
@@ -113,10 +113,14 @@ package final class POSIXFileSystem: FileSystem {
         if try exists(path) { return }
         let parent = AtomicFile.parent(of: path)
         if parent != path { try makeDirectory(parent) }
-        guard unsafe mkdir(path, 0o755) == 0 || errno == EEXIST else {
+        try makeDirectory(path, mode: Self.limited(0o755, at: path))
+    }
+
+    func makeDirectory(_ path: String, mode: mode_t) throws(StorageError) {
+        guard unsafe mkdir(path, mode) == 0 || errno == EEXIST else {
             throw StorageError(errno: errno, "cannot be created", path: path)
         }
-        try syncDirectory(parent)
+        try syncDirectory(AtomicFile.parent(of: path))
     }
 
     /// Makes the names in a directory durable.
@@ -147,8 +151,52 @@ package final class POSIXFileSystem: FileSystem {
     }
 }
 
+// Who besides the server's user may read its data. A directory with data gives other users no rights,
+// and a new file gets no more than its directory. The group keeps its rights only where that was set up.
+extension POSIXFileSystem {
+    /// Makes a directory that other users cannot read, or closes an existing one of this user.
+    package func makePrivateDirectory(_ path: String) throws(StorageError) {
+        let parent = AtomicFile.parent(of: path)
+        guard let own = POSIX.status(of: path) else {
+            try makeDirectory(parent)
+            let isShared = POSIX.status(of: parent).map(Self.isSharedWithGroup) ?? false
+            return try makeDirectory(path, mode: isShared ? 0o750 : 0o700)
+        }
+        guard own.st_uid == geteuid(), own.st_mode & S_IFMT == S_IFDIR, own.st_mode & 0o007 != 0
+        else { return }
+        let isShared =
+            own.st_gid != getegid()
+            || [own, POSIX.status(of: parent)].contains { $0.map(Self.isSharedWithGroup) == true }
+        // Some network file systems have no modes, and the data must stay usable there.
+        _ = unsafe chmod(path, own.st_mode & (isShared ? 0o7770 : 0o7700))
+    }
+
+    /// Whether the group of new files in a directory was chosen to have access.
+    ///
+    /// Kubernetes sets the set-group-ID bit for `fsGroup`. OpenShift and the image give the group more
+    /// rights than other users.
+    private static func isSharedWithGroup(_ directory: stat) -> Bool {
+        let mode = directory.st_mode
+        return mode & S_ISGID != 0
+            || directory.st_gid == getegid() && (mode >> 3) & ~mode & 0o7 != 0
+    }
+
+    /// Returns `mode` without the rights of users who cannot enter the data directory that has `path`.
+    static func limited(_ mode: mode_t, at path: String) -> mode_t {
+        guard path.contains("/version-2"),
+            let parent = POSIX.status(of: AtomicFile.parent(of: path))?.st_mode, parent & 0o001 == 0
+        else { return mode }
+        return mode & (parent & 0o010 == 0 ? 0o700 : 0o770)
+    }
+}
+
 /// System calls with the same names as methods of `POSIXFileSystem`.
 enum POSIX {
+    static func status(of path: String) -> stat? {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? status : nil
+    }
+
     /// Whether a descriptor has content but no size, so that it would pass for an empty file.
     static func isStream(_ descriptor: Int32) -> Bool {
         var (status, null) = (stat(), stat())
