@@ -62,6 +62,7 @@ extension Doctor {
             case .pod: "pod-warning"
             case .history: "client-ahead"
             case .former: "history-set-aside"
+            case .secret: "secret-waiting"
             case .health: "server-sick"
             case .applications: "application-warning"
             case .clients: "client-certificate-ending"
@@ -90,6 +91,11 @@ extension Doctor {
             return byHand("restart that client. If data is missing, see Guides/EMERGENCY.md")
         case .former: return byHand("see \"Two histories\" in Guides/EMERGENCY.md")
         case .health: return byHand("check that machine: its disk, its network and its load")
+        case .secret:
+            return facts.isExternal
+                ? byHand("run every member with this release, and give each the same secret file")
+                : command(.apply)
+                ++ "   # gives each server the secret. An older release needs a roll"
         case .clients: return byHand("give the application a new certificate, and restart it")
         case .applications:
             return facts.isExternal

@@ -85,6 +85,8 @@ package struct ServerConfiguration: Equatable, Sendable {
     package var quorumTLS = TLSSettings()
     /// Logins between servers (`quorum.auth.…`).
     package var quorumLogin = QuorumLogin()
+    /// The file with the secret between servers; nil for the one beside zoo.cfg.
+    package var secretFile: String?
     package var handshakesMax = -1
     package var dropsHandshakesEarly = false
     package var isAudited = false

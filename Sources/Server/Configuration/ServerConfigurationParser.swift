@@ -125,8 +125,10 @@ struct ServerConfigurationParser {
             guard SecurityKeys.closing.contains(key), JavaOptions.key(ofProperty: key) == nil,
                 !isSet(key)
             else { continue }
+            let isOfFile = ConfigurationKey.all[key]?.traits.contains(.file) == true
             error(
-                "this option has no effect, so the server could be open. Write -Dzookeeper.\(key), or remove it",
+                "this option has no effect, so the server could be open. Write "
+                    + (isOfFile ? "\(key) into zoo.cfg" : "-Dzookeeper.\(key)") + ", or remove it",
                 PropertiesFile.Entry(key: key, value: "", line: 0, option: name))
         }
     }

@@ -97,7 +97,7 @@ package enum QuorumEffect: Equatable, Sendable {
     case observersListen(Bool)
     /// Dials the quorum port of the leader, or the observer port of a follower. The driver answers
     /// with `quorumDialed` or `quorumDialFailed`.
-    case quorumDial(LinkID, Endpoint)
+    case quorumDial(LinkID, ServerID, Endpoint)
     case quorumSend(LinkID, [UInt8])
     /// Closes the link after everything sent has left. The peer needs no more events of this link.
     case quorumClose(LinkID)

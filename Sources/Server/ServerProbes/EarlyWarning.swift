@@ -1,7 +1,7 @@
 /// The kinds of warnings that a server tells while they hold, as `mntr` names them.
 package enum EarlyWarning: String, CaseIterable, Sendable {
     case answers, watches, disks, counters, certificates, files, acls, tree, memory, pod
-    case applications, clients, health, history, former
+    case applications, clients, health, history, former, secret
 
     /// The trouble in words, if the server's own sentence is unknown.
     package var text: String {
@@ -22,6 +22,7 @@ package enum EarlyWarning: String, CaseIterable, Sendable {
         case .history: "a client has seen later data than the ensemble has"
         case .former:
             "the server has set aside files that may be the only copy of acknowledged writes"
+        case .secret: "the server does not require the secret in its file yet"
         case .pod: "the pod cannot do all its work"
         case .acls: "a znode has no known ACL"
         case .tree: "the tree differs from the leader's"

@@ -61,13 +61,14 @@ def c_client(*arguments, seconds=40):
 @contextlib.contextmanager
 def c_client_held(*arguments):
     """Starts the C program and yields its process, whose output can be read line by line. The program is killed at the end."""
-    process = subprocess.Popen([str(places.CCLIENT), *arguments], text=True, stdin=subprocess.DEVNULL,
+    process = subprocess.Popen([str(places.CCLIENT), *arguments], text=True, stdin=subprocess.PIPE,
                                stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
     try:
         yield process
     finally:
         process.kill()
         process.wait()
+        process.stdin.close()
         process.stdout.close()
 
 

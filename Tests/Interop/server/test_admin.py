@@ -61,7 +61,7 @@ OF_THE_JVM = re.compile(r"^(zookeeper\.)?aviary\.|^(java\.|sun\.|jdk\.|jetty\.|u
 # The counts of operations and of TTL znodes exist since Apache ZooKeeper 3.10. Those after them are Aviary's own.
 SOMETIMES = re.compile(r"learner_handler_qp|ack_latency|per_namespace|^followers$|^admin_port$|^outstanding_proposals$|^op_count_|^ttl_node_"
                        r"|slow_request|^span_|early_warnings$|disk_free_bytes$|^health_incident$|_finding_\d+$|tree_digest$|^certificate_seconds_left$"
-                       r"|^application_connections$|^roll_steers_clients$|^leader_change_|^tree_memory_|^root_open$")
+                       r"|^application_connections$|^roll_steers_clients$|^leader_change_|^tree_memory_|^root_open$|^secret_|^quorum_ports$")
 
 
 def comparable(name, answer):

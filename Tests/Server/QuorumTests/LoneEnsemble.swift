@@ -101,7 +101,7 @@ final class Lone {
                         QuorumHistory(
                             lastLogged: log.last?.zxid ?? .zero, committedLog: log,
                             acceptedEpoch: .zero, currentEpoch: .zero), now: now)
-                case .quorumDial(let dialed, _): link = dialed
+                case .quorumDial(let dialed, _, _): link = dialed
                 default: break
                 }
             }
@@ -172,7 +172,7 @@ final class Ensemble {
         switch effect {
         case .electionDial(let link, let server, _):
             dial(id, link, server.rawValue, isQuorum: false)
-        case .quorumDial(let link, let endpoint):
+        case .quorumDial(let link, _, let endpoint):
             dial(id, link, Int64(endpoint.port / 100), isQuorum: true)
         case .sessionsTouched(_, let touches): touched += touches
         case .electionSend(let link, let bytes), .quorumSend(let link, let bytes):

@@ -48,7 +48,7 @@ private struct Dialer {
             learner.hitDeadline(&context)
             var isDialing = false
             for effect in context.effects.take() {
-                guard case .quorumDial(let link, let endpoint) = effect else { continue }
+                guard case .quorumDial(let link, _, let endpoint) = effect else { continue }
                 dials.append((context.now, endpoint.port, endpoint.host))
                 isDialing = true
                 if refuses { learner.dialFailed(link, &context) }

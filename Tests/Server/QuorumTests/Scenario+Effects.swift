@@ -29,7 +29,7 @@ extension Scenario {
         case .observersListen(let isOn):
             if isOn { note(host, "listens for observers") }
             servers[host].isListeningForObservers = isOn
-        case .quorumDial(let link, let endpoint):
+        case .quorumDial(let link, _, let endpoint):
             let isMaster = endpoint.port == Scenario.observersPort
             let number = Int(endpoint.host.description.drop { !$0.isNumber }) ?? 0
             network.dial(end(host, link), to: number - 1, isMaster ? .observers : .quorum)

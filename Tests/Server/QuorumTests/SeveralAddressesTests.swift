@@ -41,7 +41,7 @@ private let vote = Notification(
 private func dials(_ context: inout PeerContext) -> [(link: LinkID, place: String)] {
     context.effects.take().compactMap { effect in
         switch effect {
-        case .electionDial(let link, _, let place), .quorumDial(let link, let place):
+        case .electionDial(let link, _, let place), .quorumDial(let link, _, let place):
             (link, place.description)
         default: nil
         }

@@ -77,7 +77,7 @@ private final class Follower {
             replica.drainOutput { _, _ in }
             for effect in replica.takeEffects() {
                 switch effect {
-                case .quorumDial(let dialed, _):
+                case .quorumDial(let dialed, _, _):
                     link = dialed
                     replica.quorumDialed(dialed, time)
                 case .quorumSend(_, let bytes): said += bytes

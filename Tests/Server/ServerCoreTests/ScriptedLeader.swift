@@ -225,7 +225,7 @@ final class ScriptedLeader {
 
     private func perform(_ effect: ReplicaEffect) {
         switch effect {
-        case .quorumDial(let dialed, _):
+        case .quorumDial(let dialed, _, _):
             dialCount += 1
             link = dialed
             replica.quorumDialed(dialed, now)

@@ -37,6 +37,10 @@ extension ConfigurationKey {
             .means("Whether a client stays connected after its login has failed."),
         .flag("aviary.admitSuperUser", \.access.admitsSuperUser)
             .means("Whether the administrator needs no login of the required schemes."),
+        .optionalText(SecretFile.key, \.secretFile)
+            .means(
+                "The file with the secret by which servers know each other.",
+                default: "`aviary.secret` beside zoo.cfg"),
         .flag("quorum.auth.enableSasl", \.quorumLogin.isEnabled)
             .means("Whether servers can log in to each other."),
         .flag("quorum.auth.learnerRequireSasl", \.quorumLogin.logsIn)

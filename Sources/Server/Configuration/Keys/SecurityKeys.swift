@@ -11,6 +11,7 @@ enum SecurityKeys {
             "ensembleAuthName", "quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl",
             "quorum.auth.serverRequireSasl", "sslQuorum", "secureClientPort", "aviary.plainClients",
             "admin.forceHttps", "admin.needClientAuth", "metricsProvider.ssl.need.client.auth",
+            SecretFile.key,
         ]
             + inFamilies([
                 "clientAuth", "hostnameVerification", "clientHostnameVerification", "crl", "ocsp",

@@ -142,7 +142,7 @@ struct Learner {
         }
         let link = context.newLink()
         self.link = link
-        context.effects.add(.quorumDial(link, endpoint))
+        context.effects.add(.quorumDial(link, dial.master, endpoint))
     }
 
     mutating func dialed(_ link: LinkID, _ context: inout PeerContext) {

@@ -31,6 +31,7 @@ extension Replica {
         let all = diagnosis
         let samples =
             samples(of: all, kind: "health") + samples(of: formerHistoryWarnings, kind: "former")
+            + samples(of: secret.warnings, kind: "secret") + secretSamples
         return "zk_health_early_warnings\t\(all.count)\n"
             + samples.flatMap(\.keysAndValues).map { "zk_\($0.key)\t\($0.value.plainText)\n" }
             .joined()

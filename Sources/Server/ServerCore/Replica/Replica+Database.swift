@@ -75,6 +75,7 @@ extension Replica {
         if epoch > max(lastZxid.epoch, .zero) { database.begin(epoch) }
         writes.lastZxid = lastZxid
         role = .standalone
+        awaitNewPasswords()
         updateTreeLimit()
         events.noteRole(role, now)
         installConfiguration(membership)

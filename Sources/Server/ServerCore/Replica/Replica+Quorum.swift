@@ -172,12 +172,12 @@ extension Replica {
             emit(.readLog(link, after: start, through: end, bytesMax: logReadSizeMax(for: link)))
         case .readMoreLog(let link): emit(.readMoreLog(link))
         case .stopReadingLog(let link): emit(.stopReadingLog(link))
-        case .electionDial(let link, _, let endpoint): emit(.electionDial(link, endpoint))
+        case .electionDial(let link, let id, let place): emit(.electionDial(link, id, place))
         case .electionSend(let link, let bytes): emit(.electionSend(link, bytes))
         case .electionClose(let link): emit(.electionClose(link))
         case .quorumListen(let listens): emit(.quorumListen(listens))
         case .observersListen(let listens): emit(.observersListen(listens))
-        case .quorumDial(let link, let endpoint): emit(.quorumDial(link, endpoint))
+        case .quorumDial(let link, let id, let place): emit(.quorumDial(link, id, place))
         case .quorumSend(let link, let bytes): send(bytes, on: link)
         case .quorumClose(let link):
             endTransfer(on: link)
@@ -291,6 +291,7 @@ extension Replica {
             stopwatch.took(role, now: now.monotonicMilliseconds, metrics)
         }
         events.noteRole(role, now)
+        awaitNewPasswords()
         log(.info, roleDescription)
         guard new != .looking else { return }
         endHold()

@@ -80,7 +80,7 @@ extension Replica {
     ) {
         // This server cannot ask the leader about the session, but another server may be able to.
         if isReadOnly, sessions.timeouts[session] != nil { return close(connection) }
-        guard SessionPassword.matches(password, session: session) else {
+        guard secret.state.accepts(password: password, of: session) else {
             return refuseSession(connection)
         }
         if refusesDuringRoll(session) {
@@ -168,7 +168,7 @@ extension Replica {
         connection.output.writeConnectResponse(
             version: connection.framing?.version ?? 0, timeout: connection.timeout,
             session: session,
-            password: SessionPassword.make(for: session),
+            password: secret.state.used.password(of: session),
             isReadOnly: connection.wantsReadOnlyByte ? isReadOnly : nil)
         connection.statistics.lastOperation = .createSession
         connection.statistics.sent += 1

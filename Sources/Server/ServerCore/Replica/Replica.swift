@@ -78,6 +78,7 @@ package final class Replica {
     var tracer: RequestTracer
     var slowRequests = SlowRequestLog()
     var warnings = EarlyWarnings()
+    var secret = ReplicaSecret()
     var treePoll = TreePoll()
     var former = FormerHistories()
     var emptyVotersLog = EmptyVotersLog()

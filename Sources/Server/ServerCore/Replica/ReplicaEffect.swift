@@ -24,7 +24,7 @@ package enum ReplicaEffect: Equatable, Sendable {
     case checkKerberosToken(ConnectionID, [UInt8])
 
     /// Connect to a peer's election port, and report the outcome for this link.
-    case electionDial(LinkID, Endpoint)
+    case electionDial(LinkID, ServerID, Endpoint)
     case electionSend(LinkID, [UInt8])
     case electionClose(LinkID)
 
@@ -33,7 +33,7 @@ package enum ReplicaEffect: Equatable, Sendable {
     /// Start or stop listening for observers that learn from this follower.
     case observersListen(Bool)
     /// Connect to a leader's quorum port, and report the outcome for this link.
-    case quorumDial(LinkID, Endpoint)
+    case quorumDial(LinkID, ServerID, Endpoint)
     case quorumSend(LinkID, [UInt8])
     case quorumClose(LinkID)
 

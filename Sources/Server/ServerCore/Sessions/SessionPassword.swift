@@ -1,9 +1,8 @@
 import AviaryRecords
 
-/// The password of a session: 16 bytes that every ZooKeeper server derives from the session id.
+/// The password of a session in an ensemble without a secret: 16 bytes that follow from the session id.
 ///
-/// It is a checksum rather than a secret, so any server can take over any session without stored
-/// state. The generator is the linear congruence of `java.util.Random`, as in Apache ZooKeeper.
+/// It is only a checksum, which every ZooKeeper server can compute. The generator is the linear congruence of `java.util.Random`, as in Apache ZooKeeper.
 enum SessionPassword {
     /// The bytes of a password.
     static let size = 16
@@ -26,12 +25,5 @@ enum SessionPassword {
             }
         }
         return password
-    }
-
-    /// Whether `password` belongs to `session`.
-    ///
-    /// The id 0 is no session.
-    static func matches(_ password: [UInt8]?, session: SessionID) -> Bool {
-        session != .none && password == make(for: session)
     }
 }

@@ -44,7 +44,7 @@ struct ServerReport {
     var standingWarnings: [(kind: String, all: [StandingWarning])] { server.standingWarnings }
     /// The texts that the doctor reads: warnings and digests.
     var doctorSamples: [MetricSample] {
-        server.warningSamples + server.digestSamples + server.policySamples
+        server.warningSamples + server.digestSamples + server.policySamples + server.secretSamples
     }
     var disks: [String: DiskForecast] { server.disks }
     var spans: (sent: Int64, dropped: Int64) { server.spans }

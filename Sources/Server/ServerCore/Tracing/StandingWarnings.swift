@@ -62,6 +62,7 @@ extension Replica {
             ("tree", differsFromLeader ? [tree] : []), ("watches", watchWarnings),
         ] + (warnings.pod.map { [(kind: "pod", all: $0)] } ?? []) + historyWarnings
             + (former.alarming.isEmpty ? [] : [(kind: "former", all: formerHistoryWarnings)])
+            + (secret.warnings.isEmpty ? [] : [(kind: "secret", all: secret.warnings)])
     }
 
     /// Notes a refused client; a follower may only be behind.

@@ -133,8 +133,10 @@ final class RunningServer {
         disk.recovered = { replica.metrics.record(.dbinittime, $0) }
         host.ended = { ended.succeed($0) }
         started.succeed(NIOLoopBound(host, eventLoop: loop))
-        if !files.configuration.isStandalone { joinPeers(host) }
+        let secrets = SecretKeeper(host, files, in: fileSystem, stores: guest == nil)
+        if !files.configuration.isStandalone { joinPeers(host, secrets) }
         host.start()
+        secrets.start()
         // The program around a guest reads the files. Other programs need no port to it.
         let ports =
             guest == nil ? openClientPorts(host, ended) : (plain: nil, secure: nil)
@@ -222,7 +224,7 @@ final class RunningServer {
         return disk
     }
 
-    private func joinPeers(_ host: ReplicaHost) {
+    private func joinPeers(_ host: ReplicaHost, _ secrets: SecretKeeper) {
         guard let member = files.membership.member(files.server) else { return }
         let listeners = PeerListeners(
             member: member, listensOnAllAddresses: files.configuration.quorumListenOnAllAddresses,
@@ -232,7 +234,7 @@ final class RunningServer {
         let links = PeerTransport(
             host: host, listeners: listeners,
             connectTimeout: .milliseconds(Int64(files.configuration.connectTimeout)),
-            security: peerSecurity, logins: files.peerLogins)
+            security: peerSecurity, logins: files.peerLogins, secrets: secrets)
         if let peerSecurity { watch(peerSecurity.context, "servers", host.loop) }
         links.addresses.expectsStaleNames =
             !files.configuration.verifiesPeers

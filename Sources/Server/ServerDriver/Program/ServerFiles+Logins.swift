@@ -63,6 +63,17 @@ extension ServerFiles {
         KerberosFile(configuration.access.kerberos.file, in: fileSystem).defaultKeytab
     }
 
+    mutating func readSecret(in fileSystem: any FileSystem) -> [ConfigurationProblem] {
+        let files = SecretFiles(self, in: fileSystem)
+        do {
+            _ = try files.wanted()
+            secret = try files.state()
+            return []
+        } catch {
+            return [error]
+        }
+    }
+
     /// Reads the logins between servers: the servers that may dial this one, and its own login.
     mutating func readPeerLogins(in fileSystem: any FileSystem) -> [ConfigurationProblem] {
         let wanted = configuration.quorumLogin

@@ -23,6 +23,8 @@ struct ServerFiles {
     var logins: [String: String]?
     /// The logins between servers; nil if they do not log in.
     var peerLogins: PeerLogins?
+    /// The secrets that the server has stored.
+    var secret = SecretState()
     var kerberos = KerberosSections()
     /// The keys and tickets of these sections, once the server starts.
     var openedKerberos: ServerKerberos? { didSet { peerLogins?.kerberos = openedKerberos } }
@@ -90,6 +92,7 @@ struct ServerFiles {
         problems += files.readMembers(in: fileSystem)
         problems += files.readLogins(in: fileSystem)
         problems += files.readPeerLogins(in: fileSystem)
+        problems += files.readSecret(in: fileSystem)
         problems += environment.notes(using: files.usedProperties)
         let errors = problems.filter { $0.severity == .error }
         guard errors.isEmpty else { return .failure(ConfigurationProblems(all: problems)) }

@@ -10,7 +10,9 @@ final class LinkOutput {
     let link: LinkID
     let channel: any Channel
     /// The socket, if no handler of the channel changes or delays the bytes.
-    private let descriptor: CInt?
+    private var descriptor: CInt?
+    /// The id of the secret with which the link has begun; nil during its login.
+    var secret: Int64?
     /// False on the election port: a login follows the greeting, and knows it as the first write.
     private let collects: Bool
     private var collected = JuteWriter()
@@ -18,12 +20,14 @@ final class LinkOutput {
     private var isQueued = false
     private(set) var needsFlush = false
 
-    init(_ link: LinkID, _ channel: any Channel, _ port: PeerPort, isPlain: Bool) {
+    init(_ link: LinkID, _ channel: any Channel, _ port: PeerPort) {
         self.link = link
         self.channel = channel
         collects = port != .election
-        descriptor = isPlain ? channel.descriptor : nil
     }
+
+    /// Writes to the socket directly from now on.
+    func bypassHandlers() { descriptor = channel.descriptor }
 
     func write(_ bytes: [UInt8]) {
         guard collects else { return write(ByteBuffer(bytes: bytes)) }

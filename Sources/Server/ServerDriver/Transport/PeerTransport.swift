@@ -3,16 +3,7 @@ import Certificates
 import NIOCore
 import NIOPosix
 import Quorum
-
-/// The ports of a server for its peers.
-enum PeerPort {
-    case election
-    case quorum
-    /// The port where a follower serves observers in the leader's place.
-    ///
-    /// It uses the same protocol as `quorum`.
-    case observers
-}
+import ServerCore
 
 /// The connections between servers.
 ///
@@ -23,6 +14,7 @@ final class PeerTransport {
     private static let closingLimit = TimeAmount.seconds(5)
 
     let addresses: PeerAddresses
+    let secrets: SecretKeeper
     /// The configuration in force.
     private(set) var members: Membership?
     private let host: ReplicaHost
@@ -56,8 +48,9 @@ final class PeerTransport {
 
     init(
         host: ReplicaHost, listeners: PeerListeners, connectTimeout: TimeAmount,
-        security: PeerSecurity?, logins: PeerLogins?
+        security: PeerSecurity?, logins: PeerLogins?, secrets: SecretKeeper
     ) {
+        self.secrets = secrets
         self.security = security
         self.logins = logins
         self.host = host
@@ -133,7 +126,7 @@ final class PeerTransport {
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
                 transport.value.accept(channel, port)
-                return PeerTransport.limit(channel, port, patience)
+                return port.limit(channel, patience)
             }
         listeners.open(port, at: place, bootstrap, host.serverLog).hop(to: host.loop)
             .whenComplete {
@@ -143,19 +136,20 @@ final class PeerTransport {
 
     private func accept(_ channel: any Channel, _ port: PeerPort) {
         let refusal = CertificateRefusal()
+        let place = channel.remoteAddress?.text ?? "somewhere"
+        let source = channel.remoteAddress?.host ?? place
+        let link = host.replica.newLink()
+        let output = LinkOutput(link, channel, port)
         do {
             try security?.accepted(channel, from: hosts.all, refusal)
-            let place = channel.remoteAddress?.text ?? "somewhere"
-            let source = channel.remoteAddress?.host ?? place
+            try addSecretLogin(to: output, port, dialing: nil, place: "the caller at \(source)")
             try logins?.accepted(channel, port, members: members) { [host] in
                 host.warn("login", from: "\(source) \($0)", "a server dialed from \(place): \($0)")
             }
         } catch {
             return channel.close(promise: nil)
         }
-        let link = host.replica.newLink()
-        let origin = LinkOrigin.accepted(channel.remoteAddress?.host ?? "somewhere")
-        adopt(channel, link, port, origin, refusal)
+        adopt(output, port, .accepted(source), refusal)
         if port != .election {
             host.replica.noteAddress(channel.remoteAddress?.text, of: link)
         }
@@ -164,11 +158,34 @@ final class PeerTransport {
         }
     }
 
+    private func addSecretLogin(
+        to output: LinkOutput, _ port: PeerPort, dialing other: ServerID?, place: String
+    ) throws {
+        let isPlain = security == nil && logins == nil
+        guard
+            let login = secrets.login(
+                dialing: other, port, place: place, opened: { output.secret = $0 })
+        else {
+            output.secret = ServerSecret.off.id
+            if isPlain { output.bypassHandlers() }
+            return
+        }
+        if isPlain { login.opened = output.bypassHandlers }
+        try output.channel.pipeline.syncOperations.addHandler(login)
+    }
+
+    /// Closes the links whose secret is no longer accepted.
+    func closeLinks(where isRefused: (Int64) -> Bool) {
+        for output in channels.values where output.secret.map(isRefused) == true {
+            output.channel.close(promise: nil)
+        }
+    }
+
     private func adopt(
-        _ channel: any Channel, _ link: LinkID, _ port: PeerPort, _ origin: LinkOrigin,
-        _ refusal: CertificateRefusal
+        _ output: LinkOutput, _ port: PeerPort, _ origin: LinkOrigin, _ refusal: CertificateRefusal
     ) {
-        channels[link] = LinkOutput(link, channel, port, isPlain: security == nil && logins == nil)
+        let (link, channel) = (output.link, output.channel)
+        channels[link] = output
         let handler = LinkHandler(host: host, link: link, port: port) { [weak self] event in
             switch event {
             case .closed:
@@ -204,32 +221,52 @@ final class PeerTransport {
         open(port)
     }
 
-    func dial(_ link: LinkID, _ endpoint: Endpoint, _ port: PeerPort) {
-        let transport = NIOLoopBound(self, eventLoop: host.loop)
+    func dial(_ link: LinkID, _ server: ServerID, _ endpoint: Endpoint, _ port: PeerPort) {
+        secrets.whenKnown(server) { [self] in
+            let refusal = CertificateRefusal()
+            // A name with several addresses is dialed at each of them.
+            var outputs: [LinkOutput] = []
+            connect(to: endpoint, port, refusal) { [self] channel in
+                let output = LinkOutput(link, channel, port)
+                outputs.append(output)
+                try addSecretLogin(
+                    to: output, port, dialing: server, place: "the server at \(endpoint)")
+                try logins?.dialed(channel, port, at: endpoint) { [host] in
+                    let line = "dialed the server at \(endpoint): \($0)"
+                    host.warn("own login", from: line, line)
+                }
+            }.assumeIsolated().whenComplete { [self] result in
+                noteName(endpoint.host.description, result)
+                let channel = try? result.get()
+                dialed(
+                    link, server, port, endpoint, outputs.first { $0.channel === channel }, refusal)
+            }
+        }
+    }
+
+    /// Connects to a port of another server; `prepare` adds the handlers that follow TLS.
+    func connect(
+        to endpoint: Endpoint, _ port: PeerPort,
+        _ refusal: CertificateRefusal = CertificateRefusal(),
+        prepare: @escaping (any Channel) throws -> Void
+    ) -> EventLoopFuture<any Channel> {
         let patience = unacknowledgedLimit
-        let security = NIOLoopBound((security, logins, host), eventLoop: host.loop)
-        let refusal = CertificateRefusal()
+        let both = NIOLoopBound((security, prepare), eventLoop: host.loop)
         hosts.dials(endpoint.host.description)
         let bootstrap = ClientBootstrap(group: host.loop)
             .connectTimeout(connectTimeout)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 do {
-                    let (security, logins, host) = security.value
+                    let (security, prepare) = both.value
                     try security?.dialed(channel, endpoint, refusal)
-                    try logins?.dialed(channel, port, at: endpoint) {
-                        let line = "dialed the server at \(endpoint): \($0)"
-                        host.warn("own login", from: line, line)
-                    }
+                    try prepare(channel)
                 } catch {
                     return channel.eventLoop.makeFailedFuture(error)
                 }
-                return PeerTransport.limit(channel, port, patience)
+                return port.limit(channel, patience)
             }
-        addresses.connect(bootstrap, to: endpoint).whenComplete {
-            transport.value.noteName(endpoint.host.description, $0)
-            transport.value.dialed(link, port, endpoint, $0, refusal)
-        }
+        return addresses.connect(bootstrap, to: endpoint)
     }
 
     /// Learns from where a member with one address calls.
@@ -283,53 +320,28 @@ final class PeerTransport {
     }
 
     private func dialed(
-        _ link: LinkID, _ port: PeerPort, _ endpoint: Endpoint,
-        _ result: Result<any Channel, any Error>, _ refusal: CertificateRefusal
+        _ link: LinkID, _ server: ServerID, _ port: PeerPort, _ endpoint: Endpoint,
+        _ output: LinkOutput?, _ refusal: CertificateRefusal
     ) {
-        switch result {
-        case .success(let channel):
-            adopt(channel, link, port, .dialed(endpoint), refusal)
-            guard port != .election else { return host.tell { $0.electionDialed(link, $1) } }
-            let report = { [host] in host.tell { $0.quorumDialed(link, $1) } }
-            guard let logins, link != redialed else { return report() }
-            logins.afterTicket(on: channel, at: endpoint, ended: report) { [self] in
-                guard channels.removeValue(forKey: link) != nil else { return }
-                redialed = link
-                dial(link, endpoint, port)
+        guard let output else {
+            return host.tell {
+                port == .election ? $0.electionDialFailed(link, $1) : $0.quorumDialFailed(link, $1)
             }
-        case .failure:
-            host.tell {
-                port == .election
-                    ? $0.electionDialFailed(link, $1) : $0.quorumDialFailed(link, $1)
-            }
+        }
+        adopt(output, port, .dialed(endpoint), refusal)
+        guard port != .election else { return host.tell { $0.electionDialed(link, $1) } }
+        let report = { [host] in host.tell { $0.quorumDialed(link, $1) } }
+        guard let logins, link != redialed else { return report() }
+        logins.afterTicket(on: output.channel, at: endpoint, ended: report) { [self] in
+            guard channels.removeValue(forKey: link) != nil else { return }
+            redialed = link
+            dial(link, server, endpoint, port)
         }
     }
 
     /// The milliseconds after which a link counts as dead if a vote on it is not acknowledged.
     private var unacknowledgedLimit: Int {
         Int(clamping: connectTimeout.nanoseconds / 1_000_000)
-    }
-
-    /// Limits how long a link of the election may stay without an acknowledgement.
-    ///
-    /// If a running server loses its address, nothing rejects the packets sent to it. The system
-    /// would repeat the votes for a quarter of an hour, and the peers would never dial the new
-    /// address. Links to the leader have their own pings.
-    private static func limit(
-        _ channel: any Channel, _ port: PeerPort, _ milliseconds: Int
-    ) -> EventLoopFuture<Void> {
-        #if os(Linux)
-            if port == .election {
-                // This is TCP_USER_TIMEOUT, which some headers lack. If the kernel does not support
-                // it, the link is used without it.
-                let option = ChannelOptions.Types.SocketOption(
-                    level: .tcp, name: NIOBSDSocket.Option(rawValue: 18))
-                return channel.setOption(option, value: milliseconds).flatMapError { _ in
-                    channel.eventLoop.makeSucceededVoidFuture()
-                }
-            }
-        #endif
-        return channel.eventLoop.makeSucceededVoidFuture()
     }
 
     func send(_ link: LinkID, _ bytes: [UInt8]) {

@@ -266,13 +266,13 @@ final class ReplicaHost {
         case .pauseReading(let id): clients.pause(id)
         case .resumeReading(let id): clients.resume(id)
         case .awaitRoom(let id): clients.awaitRoom(id)
-        case .electionDial(let link, let endpoint): links?.dial(link, endpoint, .election)
+        case .electionDial(let link, let id, let place): links?.dial(link, id, place, .election)
         case .electionSend(let link, let bytes), .quorumSend(let link, let bytes):
             links?.send(link, bytes)
         case .electionClose(let link), .quorumClose(let link): links?.close(link)
         case .quorumListen(let listens): links?.listen(.quorum, listens)
         case .observersListen(let listens): links?.listen(.observers, listens)
-        case .quorumDial(let link, let endpoint): links?.dial(link, endpoint, .quorum)
+        case .quorumDial(let link, let id, let place): links?.dial(link, id, place, .quorum)
         case .readLog(let link, let start, let end, let bytesMax):
             disk?.logReader.begin(link, after: start, through: end, bytesMax: bytesMax)
         case .readMoreLog(let link):
@@ -286,6 +286,7 @@ final class ReplicaHost {
             links?.flush()
             do throws(StorageError) {
                 links?.changed(to: membership)
+                links?.secrets.changed(to: membership)
                 try memberships?.committed(membership)
                 membershipChanged?(membership)
             } catch {

@@ -274,9 +274,9 @@ extension EnsembleSimulation {
         case .resumeReading(let id):
             server.paused.remove(id)
             feed(id, host)
-        case .electionDial(let link, let endpoint):
+        case .electionDial(let link, _, let endpoint):
             dial(host, link, endpoint, port: EnsembleSimulation.electionPort)
-        case .quorumDial(let link, let endpoint):
+        case .quorumDial(let link, _, let endpoint):
             let isLeader = endpoint.port != UInt16(EnsembleSimulation.observersPort)
             count(isLeader ? "leader dialed" : "observer master dialed")
             dial(

@@ -210,7 +210,7 @@ package final class HostedReplica {
             for effect in replica.takeEffects() {
                 switch effect {
                 case .closeClient, .resetClient: closedCount += 1
-                case .quorumDial(let dialed, _):
+                case .quorumDial(let dialed, _, _):
                     link = dialed
                     replica.quorumDialed(dialed, now)
                 case .quorumSend(let link, let bytes) where link == self.link: said += bytes
@@ -220,7 +220,7 @@ package final class HostedReplica {
                     told[closed] = nil
                     if follower?.link == closed { follower = nil }
                 case .electionSend(_, let bytes): votes += bytes
-                case .electionDial(_, let endpoint): votes += endpoint.host.bytes
+                case .electionDial(_, _, let endpoint): votes += endpoint.host.bytes
                 case .fatal(_, let reason): fatal = reason
                 default: break
                 }

@@ -93,11 +93,11 @@ package final class QuietEnsemble {
             }
         }
         switch effect {
-        case .electionDial(let link, let place):
+        case .electionDial(let link, _, let place):
             connect(link, place)
             tell(link) { $0.electionAccepted($1, now) }
             servers[server].replica.electionDialed(link, now)
-        case .quorumDial(let link, let place):
+        case .quorumDial(let link, _, let place):
             connect(link, place)
             tell(link) { $0.quorumAccepted($1, now) }
             servers[server].replica.quorumDialed(link, now)

@@ -164,7 +164,7 @@ extension QuorumSimulation {
         switch effect {
         case .electionDial(let link, let server, _):
             dial(host, link, to: server, port: QuorumSimulation.electionPort)
-        case .quorumDial(let link, let endpoint):
+        case .quorumDial(let link, _, let endpoint):
             dial(
                 host, link, to: ServerID(Int64(endpoint.port)),
                 port: QuorumSimulation.quorumPort)
