@@ -21,13 +21,20 @@ package final class VerifiedSession {
     package func connected(within timeout: Duration) async throws(ZooKeeperError) -> ZooKeeperClient
     {
         let client = try await begun()
-        guard let folder = access.folder, !isKnown else { return client }
-        try await client.waitUntilConnected(patience: timeout)
-        let server = client.current.server
-        guard let server, try addresses(of: folder).isOwn(server), client.current.server == server
-        else {
-            await close()
-            throw ZooKeeperError(.connectionLoss, "another ensemble serves at this address")
+        guard !isKnown else { return client }
+        if let folder = access.folder {
+            try await client.waitUntilConnected(patience: timeout)
+            let server = client.current.server
+            guard let server, try addresses(of: folder).isOwn(server),
+                client.current.server == server
+            else {
+                await close()
+                throw ZooKeeperError(.connectionLoss, "another ensemble serves at this address")
+            }
+        }
+        // Any local user can open the port of a stopped server, so the password comes after the check.
+        if let credential = access.credential {
+            try await client.addAuth(scheme: "digest", auth: Array(credential.authentication.utf8))
         }
         isKnown = true
         return client
@@ -49,10 +56,6 @@ package final class VerifiedSession {
         guard !chosen.servers.isEmpty else { throw ZooKeeperError(.connectionLoss) }
         let client = try access.security.client(chosen)
         self.client = client
-        if let credential = access.credential {
-            try await client.addAuth(
-                scheme: "digest", auth: Array(credential.authentication.utf8))
-        }
         return client
     }
 
