@@ -15,6 +15,8 @@ x-environment: &environment
   # Clients on the host do not know these names, so Curator must keep its connect string.
   ZOO_CFG_aviary_advertiseAddresses: never
   AVIARY_SHARED_DIR: /shared
+  # The servers know each other by this secret. The first one that starts makes it.
+  ZOO_CFG_aviary_secretFile: /shared/secret
 
 services:
   zoo1:
@@ -57,7 +59,7 @@ services:
     # The engine creates the folder for root.
     user: root
     entrypoint: [sh, -c, 'chown 1000 /backup && exec gosu 1000 aviary backup /backup "$$@"', sh]
-    command: ["--server=zoo1,zoo2,zoo3", --credential=/shared/credential, --keep=7d, --trial=1h]
+    command: ["--server=zoo1,zoo2,zoo3", --credential=/shared/credential, --secret=/shared/secret, --keep=7d, --trial=1h]
     volumes: ["${BACKUP_DIRECTORY:-./backup}:/backup:z", "shared:/shared:ro"]
     healthcheck: {test: ["CMD", "aviary", "backup", "--status", "/backup"], interval: 5s, timeout: 15s, start_period: 30m}
   restore:

@@ -9,6 +9,8 @@ x-server: &server
   environment:
     # Clients on the host do not know these names, so Curator must keep its connect string.
     ZOO_CFG_aviary_advertiseAddresses: never
+    # The servers know each other by this secret. The first one that starts makes it.
+    ZOO_CFG_aviary_secretFile: /shared/secret
     ZOO_SERVERS: >-
       server.1=zoo1:2888:3888;2181
       server.2=zoo2:2888:3888;2181
@@ -23,17 +25,17 @@ services:
     <<: *server
     hostname: zoo1
     ports: ["127.0.0.1:2181:2181"]
-    volumes: ["data1:/data", "datalog1:/datalog"]
+    volumes: ["data1:/data", "datalog1:/datalog", "shared:/shared"]
   zoo2:
     <<: *server
     hostname: zoo2
     ports: ["127.0.0.1:2182:2181"]
-    volumes: ["data2:/data", "datalog2:/datalog"]
+    volumes: ["data2:/data", "datalog2:/datalog", "shared:/shared"]
   zoo3:
     <<: *server
     hostname: zoo3
     ports: ["127.0.0.1:2183:2181"]
-    volumes: ["data3:/data", "datalog3:/datalog"]
+    volumes: ["data3:/data", "datalog3:/datalog", "shared:/shared"]
   prometheus:
     image: ${PROMETHEUS_IMAGE:-prom/prometheus}
     restart: unless-stopped
@@ -42,6 +44,7 @@ services:
     volumes: ["./monitoring:/etc/prometheus:ro", "metrics:/prometheus"]
 
 volumes:
+  shared:
   data1:
   data2:
   data3:

@@ -15,7 +15,11 @@ package enum ComposeFile {
         let variables = ContainerVariables(spec: spec.inContainers())
         let members = ContainerVariables.members(placed).map { "    \($0)\n" }.joined()
         let serverCount = variables.serverCount
-        let shared = try variables.common(isForwarded: true)
+        var shared = try variables.common(isForwarded: true)
+        let secretName = "ZOO_CFG_aviary_secretFile"
+        if !shared.contains(where: { $0.name == secretName }) {
+            shared.append((secretName, ContainerVariables.sharedSecret))
+        }
         let common = (shared.filter { $0.name != serverCount.name } + [serverCount])
             .map { "  \($0.name): \(RenderText.quotedForExpansion($0.value))\n" }.joined()
         let published = publishedPorts(spec)
@@ -56,7 +60,7 @@ package enum ComposeFile {
             text += try service(server, placed.servers[place], ports, variables)
         }
         text += try backup(spec, placed)
-        text += "\nvolumes:\n"
+        text += "\nvolumes:\n  shared:\n"
         for server in spec.servers { text += "  data\(server.id):\n  datalog\(server.id):\n" }
         return RenderedFile(name: "compose.yaml", text: text)
     }
@@ -100,7 +104,7 @@ package enum ComposeFile {
             words.append("--\(name)=\(value)")
         }
         var mounts =
-            ["data\(first.id):/data:ro", "/tmp"]
+            ["data\(first.id):/data:ro", "shared:/shared:ro", "/tmp"]
             + (try MountedFiles.paths(first, of: spec)).map { "\($0):\($0):ro" }
         if let folder = backup.folder {
             words.append("/backup")
@@ -168,7 +172,9 @@ package enum ComposeFile {
     private static func volumes(
         _ server: ServerSpec, _ spec: EnsembleSpec
     ) throws(LauncherError) -> String {
-        let own = ["\"data\(server.id):/data\"", "\"datalog\(server.id):/datalog\""]
+        let own = [
+            "\"data\(server.id):/data\"", "\"datalog\(server.id):/datalog\"", "\"shared:/shared\"",
+        ]
         let files = try MountedFiles.paths(server, of: spec).map { path in
             let place = RenderText.quotedForExpansion(path)
             return "{type: bind, source: \(place), target: \(place), read_only: true}"

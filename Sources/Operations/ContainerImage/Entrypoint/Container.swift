@@ -162,6 +162,7 @@ package enum Container {
             for path in plan.obsolete where try fileSystem.exists(path) {
                 try fileSystem.remove(path)
             }
+            if let path = plan.newSecret { try makeSecret(at: path, in: fileSystem) }
             for file in plan.files {
                 if try AtomicFile.read(file.path, in: fileSystem) == Array(file.text.utf8) {
                     continue
@@ -183,6 +184,21 @@ package enum Container {
             throw ContainerRights.unusable(
                 error.path, isReadOnly ? .readOnly : .accessDenied, in: folder ?? error.path)
         }
+    }
+
+    /// Of several containers that start together, the first one to link its file wins.
+    private static func makeSecret(at path: String, in fileSystem: POSIXFileSystem)
+        throws(StorageError)
+    {
+        guard try !fileSystem.exists(path) else { return }
+        let own = "\(path).\(UInt64.random(in: .min ... .max))"
+        try AtomicFile.write(
+            Array((SecretFile.random() + "\n").utf8), to: own, in: fileSystem, isPrivate: true)
+        defer { try? fileSystem.remove(own) }
+        do { try fileSystem.link(own, to: path) } catch {
+            if try !fileSystem.exists(path) { throw error }
+        }
+        try fileSystem.syncDirectory(AtomicFile.parent(of: path))
     }
 
     /// Runs the server with the zoo.cfg at `path` in this process, and returns its exit code.

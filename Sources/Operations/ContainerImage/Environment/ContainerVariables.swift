@@ -7,6 +7,9 @@ package import Specs
 
 /// Converts a spec to the environment variables of containers.
 package struct ContainerVariables {
+    /// The secret between the servers, in a volume that all containers of a compose file mount.
+    package static let sharedSecret = "/shared/secret"
+
     /// A variable and its value.
     package typealias Variable = (name: String, value: String)
 

@@ -89,6 +89,8 @@ package struct ContainerPlan: Equatable, Sendable {
     package var files: [File] = []
     /// The folders of the server's data, which it must be able to write.
     package var storage: [String] = []
+    /// The file for a new secret, unless another container has made it first.
+    package var newSecret: String?
     /// Files to remove before `files` are written.
     package var obsolete: [String] = []
     /// Notes for the log: the source of each setting, and variables that were ignored.

@@ -235,6 +235,10 @@ struct ContainerServerPlanner {
         plan.log = environment.log
         (plan.obsolete, plan.outdatedList) = (obsolete, outdatedList)
         plan.files = loginFile
+        // Anywhere else, a missing file is a missing mount, and each container would make its own secret.
+        if configuration.secretFile == ContainerVariables.sharedSecret {
+            plan.newSecret = configuration.secretFile
+        }
         // A server that only joins must not close the tree of others.
         if settings["db.autocreate"] != "false" { plan.rootUsers = logins.rootUsers }
         plan.storage = [data, configuration.logDirectory]
