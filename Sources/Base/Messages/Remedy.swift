@@ -10,6 +10,9 @@ package struct Remedy: Hashable, Sendable {
         case replace, restart, restore, resume, roll, scale, schema, server, snapshot, spec, start
         case status, stop, supervise, takeover, test, top, tree, up, use, wait, watch
         case leaderMove = "leader move"
+        case secret
+        case secretOff = "secret off"
+        case secretRotate = "secret rotate"
         case tlsSecret = "tls secret"
         case tlsClient = "tls client"
         case tlsRevoke = "tls revoke"

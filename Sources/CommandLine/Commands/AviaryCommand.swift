@@ -46,6 +46,7 @@ package struct AviaryCommand: AsyncParsableCommand {
                     PlanCommand.self, ApplyCommand.self, AddCommand.self, RemoveCommand.self,
                     ReplaceCommand.self, ScaleCommand.self, RollCommand.self,
                     LeaderCommand.self, TakeoverCommand.self, AdoptCommand.self, TLSCommand.self,
+                    SecretCommand.self,
                 ]),
             CommandGroup(
                 name: "Back up and recover",

@@ -116,6 +116,12 @@ final class FolderStore: EnsembleStore {
         }
         before = old.wanted
         isRecorded = true
+        if old.secret == nil {
+            // A new server gets the secret at its start, so the others must have it by then.
+            var ensemble = try ManagedEnsemble(folder)
+            try ensemble.shareSecret()
+            _ = ensemble.awaitRequiredSecret()
+        }
         guard old.credential == nil else { return }
         tell(
             "the administrator's password was missing: \(folder.credentialPath) is a new one, and each "

@@ -5,6 +5,7 @@ internal import ServerHosts
 internal import SpecImport
 package import Specs
 internal import Storage
+internal import SystemCalls
 
 /// The ensemble that a backup copies.
 package struct BackupSource: Sendable {
@@ -20,6 +21,8 @@ package struct BackupSource: Sendable {
     let config: String?
     /// A file with `user:password`.
     let credential: String?
+    /// The file with the secret of the servers.
+    package var secret: String?
     private let home: EnsembleHome
     /// Finds the ensemble anew, if neither `server` nor `config` names it.
     let own: @Sendable () throws -> Known
@@ -34,6 +37,16 @@ package struct BackupSource: Sendable {
 
     /// Returns the members of the ensemble at this time.
     func find() async throws -> ObservedEnsemble {
+        var found = try await findMembers()
+        let beside = config.map(SecretFile.path).flatMap { FileStatus($0) == nil ? nil : $0 }
+        let isNamed = found.settings.contains { $0.key == SecretFile.key }
+        if let file = secret ?? (isNamed ? nil : beside) {
+            found.settings.append(ConfigEntry(key: SecretFile.key, value: Files.absolute(file)))
+        }
+        return found
+    }
+
+    private func findMembers() async throws -> ObservedEnsemble {
         if let config, server == nil { return try BackupSource.ensemble(of: config) }
         if let server {
             let existing = ExistingServers(
@@ -52,7 +65,8 @@ package struct BackupSource: Sendable {
                 return found
             }
             found.advice =
-                "If the servers have TLS or passwords for each other, name the zoo.cfg of one: --config"
+                "If the servers have TLS or passwords for each other, name the zoo.cfg of one: --config. "
+                + "If they have a secret, name its file: --secret"
             return found
         }
         let found: ManagedEnsemble
@@ -64,15 +78,23 @@ package struct BackupSource: Sendable {
         var spec = found.spec
         let keys = spec.config + (spec.servers.first?.config ?? [])
         let tls = spec.tls?.keys(folder: found.folder.backupTLSPath, config: keys) ?? []
-        spec.config = found.state.given(of: spec) + tls + spec.config
+        let hasSecret = found.state.secret != nil && !found.hasOwnSecretFile
+        let secret =
+            hasSecret ? [ConfigEntry(key: SecretFile.key, value: found.folder.secretPath)] : []
+        spec.config = found.state.given(of: spec) + tls + secret + spec.config
         var ensemble = try BackupSource.ensemble(spec, name)
         ensemble.formerIdentities = found.state.formerIdentities
         if spec.runtime == .docker, let server = found.servers.first {
             try ensemble.run(beside: server)
             // A renewal replaces the files, and a container sees that only in a mounted folder.
-            let folder = found.folder.backupTLSPath
-            ensemble.container?.files.removeAll { $0.hasPrefix(folder + "/") }
-            if spec.hasOwnCA { ensemble.container?.files.append(folder) }
+            let folders = [
+                (found.folder.backupTLSPath, spec.hasOwnCA),
+                (AtomicFile.parent(of: found.folder.secretPath), hasSecret),
+            ]
+            for (folder, isUsed) in folders {
+                ensemble.container?.files.removeAll { $0.hasPrefix(folder + "/") }
+                if isUsed { ensemble.container?.files.append(folder) }
+            }
         }
         return ensemble
     }

@@ -1,6 +1,7 @@
 // The zoo.cfg of the observer that a backup runs.
 
 package import AviaryRecords
+import Configuration
 package import ServerHosts
 package import Specs
 
@@ -35,7 +36,7 @@ package struct ObservedEnsemble: Equatable, Sendable {
         "jute.maxbuffer", "jute.maxbuffer.extrasize", "sslQuorum", "portUnification",
         "sslQuorumReloadCertFiles", "java.security.auth.login.config", "digest.enabled",
         "aviary.ensemble", "observerMasterPort", "snapshot.compression.method",
-        "java.security.krb5.conf",
+        "java.security.krb5.conf", SecretFile.key,
     ]
 
     private static func isShared(_ key: String) -> Bool {

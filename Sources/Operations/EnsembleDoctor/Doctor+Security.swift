@@ -31,27 +31,45 @@ extension Doctor {
         }
     }
 
-    /// Warns of ports that other machines can use without TLS and without a login.
+    /// Warns of client ports that other machines can use without TLS and without a login.
     func examineOpenPorts() -> [Finding] {
-        let servers = facts.servers.filter { $0.unreachable == nil && $0.hasConfiguration }
-        let forClients = servers.filter {
-            facts.reachedByClients.contains($0.id) && $0.settings.servesAnyClient
-        }
-        let forServers = servers.filter {
-            facts.reachedByServers.contains($0.id) && $0.settings.servesAnyServer
-        }
-        let risks = [
-            (forClients, "read and change all znodes without an ACL"),
-            (forServers, "act as a server of the ensemble"),
-        ].filter { !$0.0.isEmpty }
-        guard !risks.isEmpty else { return [] }
-        let ids = Set((forClients + forServers).map(\.id)).sorted()
+        let ids = facts.servers.filter {
+            $0.unreachable == nil && $0.hasConfiguration && facts.reachedByClients.contains($0.id)
+                && $0.settings.servesAnyClient
+        }.map(\.id)
+        guard !ids.isEmpty else { return [] }
         return [
             Finding(
                 "open-to-network", .warning, server: ids.count == 1 ? ids[0] : nil,
-                "every machine that reaches \(named(ids)) can "
-                    + risks.map(\.1).joined(separator: ", and ") + ": it needs no TLS and no login",
+                "every machine that reaches \(named(ids)) can read and change all znodes without an "
+                    + "ACL: it needs no TLS and no login",
                 remedy: editSpec("add the line 'tls: auto'"))
+        ]
+    }
+
+    /// Warns of quorum and election ports that need no secret, certificate or login.
+    func examineQuorumPorts() -> [Finding] {
+        // The chart closes these ports by a NetworkPolicy, which a server cannot see.
+        guard !facts.isInPod else { return [] }
+        // A server that waits for its secret says why. An older release tells nothing.
+        let ids = facts.servers.filter { server in
+            let isOfOldRelease =
+                server.tellsHealth && server.mode != nil && server.hasConfiguration
+                && server.settings.servesAnyServer
+            return (server.hasOpenQuorumPorts ?? isOfOldRelease)
+                && !server.warnings.contains { $0.kind == .secret }
+        }.map(\.id)
+        guard !ids.isEmpty else { return [] }
+        return [
+            Finding(
+                "quorum-ports-open", .warning, server: ids.count == 1 ? ids[0] : nil,
+                "every program that reaches the quorum ports of \(named(ids)) can act as a server, and "
+                    + "so read and change all data",
+                remedy: facts.isExternal
+                    ? byHand(
+                        "give all servers one secret: see \"The secret between servers\" in Reference/SECURITY.md"
+                    )
+                    : command(.secretRotate, "servers"))
         ]
     }
 }
@@ -68,14 +86,10 @@ extension ServerConfiguration {
 
 extension DoctorFacts {
     /// Notes the servers whose ports other machines can reach.
-    mutating func findReached(_ folders: [ServerFolder], runtime: RuntimeKind) {
+    mutating func findReached(_ folders: [ServerFolder]) {
         for folder in folders {
             if folder.clientAddress.map(HostName.isLoopback) != true {
                 reachedByClients.insert(folder.server.id)
-            }
-            // Containers have a network of their own.
-            if runtime != .docker, !HostName.isLoopback(folder.server.host) {
-                reachedByServers.insert(folder.server.id)
             }
         }
     }

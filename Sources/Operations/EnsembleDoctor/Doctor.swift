@@ -19,7 +19,7 @@ package struct Doctor: Sendable {
         if let finding = doctor.examineRecovery() { return [finding] }
         let known =
             doctor.examineTrees() + doctor.examineWarnings() + doctor.examineCertificates()
-            + doctor.examineOpenPorts() + doctor.examineRoot()
+            + doctor.examineOpenPorts() + doctor.examineQuorumPorts() + doctor.examineRoot()
         var all = facts.servers.flatMap { doctor.examine($0) } + doctor.ofReachable.compareServers()
         all += doctor.examineClocks() + doctor.examineMembers() + doctor.examineOperator()
         all += doctor.examineBackups() + doctor.examineRestore()

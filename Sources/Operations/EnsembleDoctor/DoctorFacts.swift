@@ -69,8 +69,6 @@ package struct DoctorFacts: Equatable, Sendable {
     var areAddressesKnown = true
     /// The servers whose client port other machines can reach.
     var reachedByClients: Set<Int> = []
-    /// The servers whose quorum and election ports other machines can reach.
-    var reachedByServers: Set<Int> = []
 
     /// Creates the facts of an ensemble.
     package init(ensemble: String, wanted: Membership, servers: [ServerFacts]) {
@@ -89,6 +87,7 @@ extension ServerFacts {
         self.lag = lag
         earlyWarnings = seen.earlyWarnings
         incident = seen.incident
+        hasOpenQuorumPorts = seen.hasOpenQuorumPorts
         (warnings, tellsHealth) = (seen.warnings, seen.tellsHealth)
         (isRootOpen, hasApplications) = (seen.isRootOpen, seen.hasApplications)
     }

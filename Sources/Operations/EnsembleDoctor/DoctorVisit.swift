@@ -66,7 +66,7 @@ struct DoctorVisit {
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.isQuorumUnknown = status.isQuorumUnknown
         facts.treeGroups = status.treeGroups()
-        facts.findReached(ensemble.servers, runtime: ensemble.spec.runtime)
+        facts.findReached(ensemble.servers)
         facts.canGrow = ensemble.spec.runtime != .ssh
         if ensemble.spec.runtime == .process {
             facts.openFilesMax =

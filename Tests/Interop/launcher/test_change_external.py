@@ -246,8 +246,9 @@ def test_every_verb_accepts_the_spec_or_says_what_to_type(tmp_path, started):
     say(0, "foreign is synced", "wait", path, "--for", "synced")
     # The doctor also says that there is no backup.
     examined = say(0, f"aviary backup DIR --spec {path}", "doctor", path)
-    assert examined.splitlines()[-1] in ("nothing is wrong", "no server reports a fault now")
-    assert say(0, "", "check", path).splitlines()[-1] in ("nothing is wrong", "no server reports a fault now")
+    # These servers have no secret.
+    for said in (examined, say(0, "", "check", path)):
+        assert "quorum ports of server 2" in " ".join(said.split()) and said.splitlines()[-1] == "0 errors, 1 warning"
     for words in (("add", path), ("remove", "2", path), ("replace", "2", path), ("scale", "5", path)):
         say(64, f"Edit 'servers' in {path}", *words)
     ensemble[1].stop()

@@ -62,6 +62,17 @@ def forget_record(machines, aviary):
         shutil.rmtree(machines.state(number) / "orders/record")
 
 
+def test_a_new_recovery_key_reaches_the_hosts(start, two, tmp_path):
+    (first, second), (spec, old) = two, start()
+    second.do("attach", spec, "--key", old)
+    first.do("secret", "rotate", "recovery-key")
+    assert "--key" in second("apply")[2]
+    assert "does not open" in Launcher(tmp_path / "third")("attach", spec, "--key", old)[2]
+    second.do("attach", spec, "--key", folder(first) / "recovery-key")
+    second.do("secret", "rotate", "servers")
+    assert json.loads(first.do("secret", "--json"))["required"]
+
+
 @pytest.mark.parametrize("kind", ["folder", "command"])
 def test_the_backup_and_the_key_bring_everything_back(kind, two, kazoo, tmp_path):
     (first, second), spec, backup = two, tmp_path / "orders.yaml", tmp_path / "backup"

@@ -621,7 +621,10 @@ def test_check_finds_faults_of_a_spec_before_a_server_starts(aviary, tmp_path):
 
 
 def test_check_finds_a_dead_external_server(make_ensemble, aviary, tmp_path):
-    ensemble = make_ensemble(3).start().wait_ready()
+    ensemble = make_ensemble(3)
+    for server in ensemble:
+        (server.folder / "aviary.secret").write_text("a" * 32)
+    ensemble.start().wait_ready()
     spec = tmp_path / "theirs.yaml"
     spec.write_text("runtime: external\nservers:\n" + "".join(
         f"  - {{id: {server.identity}, host: 127.0.0.1, ports: {{client: {server.client_port}, quorum: {quorum}, election: {election}}}}}\n"

@@ -25,6 +25,7 @@ def start(tmp_path: pathlib.Path) -> Iterator[Start]:
             folder = tmp_path / name
             folder.mkdir()
             (folder / "myid").write_text(f"{number}\n")
+            (folder / "aviary.secret").write_text("a" * 32)
             (folder / "zoo.cfg").write_text(f"dataDir={folder}\ntickTime=500\ninitLimit=40\nsyncLimit=20\nadmin.enableServer=false\n"
                                             f"4lw.commands.whitelist=*\naviary.leaderTimeoutMs=3000\n{lines}")
             log = ending.enter_context(open(folder / "log", "w"))

@@ -48,10 +48,12 @@ def project(engine, tmp_path):
     return make
 
 
-def require_silent_doctor(ensemble, names=("zoo1", "zoo2", "zoo3")):
+def require_silent_doctor(ensemble, names=("zoo1", "zoo2", "zoo3"), is_closed=True):
+    """The files of other images give the servers no secret, and the doctor must say that alone."""
     containers = [ensemble.container(name).wait_ready() for name in names]
     for container in containers:
-        assert lasting(container.exec("aviary", "doctor", "--json")) == []
+        found = lasting(container.exec("aviary", "doctor", "--json"))
+        assert [each["code"] for each in found] == ([] if is_closed else ["quorum-ports-open"]), found
 
 
 def fastest_answer(address, port=2181, seconds=90):
@@ -597,7 +599,7 @@ def test_the_doctor_is_silent_in_the_styles_of_other_images(engine, project, sty
     ensemble = project(json.dumps({"services": {
         f"zoo{own}": {"image": engine.image, "environment": environment_in_style(style, own, own_host.format(own))} for own in (1, 2, 3)}}))
     ensemble("up", "-d")
-    require_silent_doctor(ensemble)
+    require_silent_doctor(ensemble, is_closed=False)
     ensemble.container("zoo1").exec("aviary", "wait", "--for", "synced")
 
 
@@ -618,7 +620,7 @@ def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project, o
         return [ensemble.container(f"zoo{each}").wait_ready() for each in (1, 2, 3)][0]
     first = up(old, dynamic)
     first.exec("aviary", "cli", "create", "/kept", "1")
-    require_silent_doctor(ensemble)
+    require_silent_doctor(ensemble, is_closed=False)
     first = up(new, dynamic)
     [found] = [each for each in json.loads(first.exec("sh", "-c", "aviary doctor --json 2>/dev/null; true")) if "has no effect" in each["text"]]
     assert found["text"].count("server.3=") == 2 and found["text"].count("server.5=") == 1 and found["text"] in first.log
@@ -628,7 +630,7 @@ def test_an_edited_list_without_effect_is_named_with_its_cure(engine, project, o
         first.exec("aviary", "wait", "--for", "synced")
         first.exec("aviary", "cli", "create", f"/kept/{count}")
     assert f"{new} serving, {new // 2} more may fail" in first.exec("aviary", "status")
-    require_silent_doctor(ensemble)
+    require_silent_doctor(ensemble, is_closed=False)
     assert ensemble.container(f"zoo{new}").exec("aviary", "cli", "ls", "/kept").strip() == "[3, 4, 5]"
 
 

@@ -113,6 +113,8 @@ def test_upgrade_change_and_rollback(way, aviary, make_server, request, tmp_path
     roll(new)
     aviary.runs(["new"] * 3, launcher, launcher)
     require_sound(70)
+    if way == "installed":
+        assert json.loads(aviary.do("secret", "--json"))["required"]
     restore("before")
 
     aviary.do("apply", aviary.spec(3, 80))
@@ -121,6 +123,7 @@ def test_upgrade_change_and_rollback(way, aviary, make_server, request, tmp_path
     mark("changed")
 
     if way == "installed":
+        aviary.do("secret", "off")
         aviary.install(previous.BINARY)
     roll(previous.BINARY)
     aviary.runs(["old"] * 5, "old", "old")

@@ -67,7 +67,7 @@ def test_the_user_chooses_among_the_ensembles_of_a_backup(launcher, tmp_path):
         install.do("up", "--detach")
         if install is lost:
             install.do("cli", "create", "/precious", "kept")
-        pod.do("backup", backup, "--once", "--server", install.addresses())
+        pod.do("backup", backup, "--once", "--server", install.addresses(), "--secret", install.folder / "home/local/secret/servers")
         install.do("down")
     assert "belongs to another ensemble" in refusal(pod, lost.folder / "home/local/1/data", new.folder / "home/local/2/data", lost="3")
     for folder in list(new.folder.rglob("version-2")):
@@ -86,7 +86,7 @@ def test_a_gap_in_a_backup_is_no_other_ensemble(launcher, tmp_path):
     aviary.do("up", "--detach")
     for name in ("backup", "later"):
         aviary.do("cli", "create", f"/{name}", "kept")
-        pod.do("backup", tmp_path / name, "--once", "--server", aviary.addresses())
+        pod.do("backup", tmp_path / name, "--once", "--server", aviary.addresses(), "--secret", aviary.folder / "home/local/secret/servers")
     aviary.do("down")
     (tmp_path / "later/history-1").rename(tmp_path / "backup/history-2")
     for folder in list(aviary.folder.rglob("version-2")):

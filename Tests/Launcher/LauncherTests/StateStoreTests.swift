@@ -53,7 +53,7 @@ private struct Disk {
 
     init(_ texts: StateTexts = [:]) throws {
         store = StateStore(folder, in: files)
-        try files.makeDirectory(folder.path + "/tls")
+        for name in ["tls", "secret"] { try files.makeDirectory("\(folder.path)/\(name)") }
         for (name, text) in texts { files.install(Array(text.utf8), at: "\(folder.path)/\(name)") }
     }
 

@@ -33,6 +33,11 @@ struct BackupSourceOptions: ParsableArguments {
         completion: .file(extensions: ["cfg"]))
     var config: String?
 
+    @Option(
+        name: .long, help: "The file with the secret between the servers, for --server and --spec.",
+        completion: .file())
+    var secret: String?
+
     func validate() throws {
         let count = [spec, config ?? server, ensemble.name].count { $0 != nil }
         guard count <= 1 else {
@@ -48,9 +53,11 @@ struct BackupSourceOptions: ParsableArguments {
         case .server(let found): config = found.configuration
         case .managed, .spec, nil: break
         }
-        return BackupSource(
+        var source = BackupSource(
             server: server, config: config, credential: credential, in: ensemble.place.home
         ) { try own() }
+        source.secret = secret
+        return source
     }
 
     /// Returns the ensemble of the spec, or of this machine.

@@ -127,6 +127,7 @@ struct ChangeOptions: ParsableArguments {
                         try await Upkeep(folder).settleAccess(
                             undoingFor: undoes ? source : nil, seconds: timeout, $0)
                         ?? access
+                    try Upkeep(folder).settleSecret()
                 }
             },
             done: { report in

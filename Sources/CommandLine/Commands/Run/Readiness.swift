@@ -56,6 +56,7 @@ struct Readiness {
                 "\(Doctor.applicationsOfData.text). To change that, \(Doctor.applicationsOfData.remedy)"
                     as Message)
         }
+        if isReady { try Upkeep(ensemble.folder).settleSecret() }
         if isReady { return show(status, output) }
         if hasLost { throw lost(status) }
         throw late(status, seconds)

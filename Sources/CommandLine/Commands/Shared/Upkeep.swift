@@ -52,6 +52,14 @@ struct Upkeep {
         throw LauncherError("\(open.text). Type: \(open.remedy)" as Message)
     }
 
+    /// Gives the servers their secret, and says so if they do not come to require it.
+    func settleSecret() throws {
+        var ensemble = try ManagedEnsemble(folder)
+        try ensemble.shareSecret()
+        guard let reason = ensemble.awaitRequiredSecret() else { return }
+        Program.note("The servers do not require their secret from each other yet: " ++ reason)
+    }
+
     /// Gives the ensemble its record if it has none, for a command whose own result must stay.
     func noteNewRecord() {
         do {

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Configuration
+import Ensembles
 import Messages
 import ServerHosts
 import Storage
@@ -11,7 +13,8 @@ struct GenerateCommand: ParsableCommand {
         abstract: "Write zoo.cfg, the dynamic file and myid of every server of a spec.",
         discussion: """
             Apache ZooKeeper can start from these files unchanged. With Aviary, the first start needs \
-            all voters, so that servers with lost disks never begin a second history.
+            all voters, so that servers with lost disks never begin a second history. Each folder also gets \
+            the file aviary.secret, by which the servers know each other; an existing one stays.
             """)
 
     @Argument(help: "The ensemble spec, a YAML file.", completion: .file(extensions: ["yaml"]))
@@ -32,6 +35,8 @@ struct GenerateCommand: ParsableCommand {
                 ServerFolder.generated($0, of: read, in: Files.absolute(out))
             }
             for folder in folders { try folder.write(in: POSIXFileSystem()) }
+            let secret = folders.lazy.compactMap(\.secret).first ?? SecretFile.random()
+            for folder in folders where folder.secret == nil { try folder.write(secret: secret) }
             let paths = folders.map(\.configurationPath)
             output.show(
                 .fields(["ensemble": .string(read.name), "files": .list(paths.map { .string($0) })]

@@ -324,7 +324,8 @@ package struct ManagedEnsemble {
     ) throws {
         try CertificateKeeper(folder).prepare(server)
         if server.isStoppedOnPurpose { try server.fileSystem.remove(server.stoppedPath) }
-        try folder.store.update { $0.holds[server.server.id] = nil }
+        let state = try folder.store.update { $0.holds[server.server.id] = nil }
+        if let secret = state.secret { try server.write(secret: secret) }
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)

@@ -7,6 +7,8 @@ struct RecordPlanner {
         /// The sealed file.
         let text: String
         let files: StateTexts
+        /// Whether it is sealed with a key that is being replaced.
+        var hasFormerKey = false
 
         static func < (one: Self, other: Self) -> Bool {
             (one.number, one.time, one.text) < (other.number, other.time, other.text)
@@ -59,7 +61,7 @@ struct RecordPlanner {
         {
             return .copy(newest, host: late)
         }
-        guard files != known else { return .done }
+        guard files != known || newest.hasFormerKey else { return .done }
         // A recovery must also come after the generations that only the lost hosts have.
         let isRecovery = files.hasOtherIdentity(than: known) && !RecordMutant.recoveryOvertaken.isOn
         let unknown = newest.files.filter {

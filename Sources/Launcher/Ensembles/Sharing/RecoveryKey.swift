@@ -10,8 +10,25 @@ import Crypto
 package struct RecoveryKey: Equatable, Sendable {
     private static let prefix = "aviary-key-1:"
     private let bytes: [UInt8]
+    /// The key before a rotation that is not complete; it still opens records.
+    private(set) var former: [RecoveryKey] = []
 
-    init() { bytes = (0..<32).map { _ in .random(in: .min ... .max) } }
+    init(replacing old: RecoveryKey? = nil) {
+        bytes = (0..<32).map { _ in .random(in: .min ... .max) }
+        former = old.map { [$0] } ?? []
+    }
+
+    /// Reads the folder's own file.
+    init?(stored text: String) {
+        self.init(text)
+        former = Array(Self.all(in: text).dropFirst())
+    }
+
+    var withoutFormer: RecoveryKey {
+        var key = self
+        key.former = []
+        return key
+    }
 
     /// Finds the key in a text, which can have a note around it; nil if it has none.
     package init?(_ text: String) {
@@ -28,7 +45,9 @@ package struct RecoveryKey: Equatable, Sendable {
         }
     }
 
-    var text: String { Self.prefix + Data(bytes).base64EncodedString() + "\n" }
+    var text: String {
+        Self.prefix + Data(bytes).base64EncodedString() + "\n" + former.map(\.text).joined()
+    }
 
     /// Encrypts a text; it opens only with the same `label`.
     func seal(_ text: String, label: String) throws -> String {
@@ -42,7 +61,7 @@ package struct RecoveryKey: Equatable, Sendable {
             let plain = try? ChaChaPoly.open(
                 .init(combined: combined), using: SymmetricKey(data: bytes),
                 authenticating: Data(label.utf8))
-        else { return nil }
+        else { return former.first?.open(sealed, label: label) }
         return String(decoding: plain, as: UTF8.self)
     }
 }

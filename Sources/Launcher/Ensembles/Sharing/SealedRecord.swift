@@ -55,7 +55,11 @@ struct SealedRecord: Codable, Equatable {
         guard let text, let record = Self(text), let content = record.open(with: key) else {
             return nil
         }
-        return .init(number: record.generation, time: record.time, text: text, files: content.files)
+        let hasFormerKey =
+            key?.former.isEmpty == false && record.open(with: key?.withoutFormer) == nil
+        return .init(
+            number: record.generation, time: record.time, text: text, files: content.files,
+            hasFormerKey: hasFormerKey)
     }
 
     func open(with key: RecoveryKey?) -> Content? {

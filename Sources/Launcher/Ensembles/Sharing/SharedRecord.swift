@@ -163,6 +163,43 @@ package struct SharedRecord {
                 + "place of this one.")
     }
 
+    /// Seals the record with a new recovery key; the folder keeps the former key until no host needs it.
+    package func rotateKey() throws {
+        guard try folder.state.recoveryKey != nil else {
+            throw LauncherError(
+                .misused,
+                "\(folder.name) has no recovery key: only an ensemble with 'runtime: ssh' or a backup has one"
+            )
+        }
+        func requireAllHosts() throws {
+            guard let problem = try RecordHost.all(in: folder).compactMap(\.remote.problem).first
+            else { return }
+            throw LauncherError(.unreachable, "every host must get the new record, but \(problem)")
+        }
+        try requireAllHosts()
+        try folder.store.update {
+            if $0.recoveryKey?.former.isEmpty == true {
+                $0.recoveryKey = RecoveryKey(replacing: $0.recoveryKey)
+            }
+        }
+        try synchronize()
+        try requireAllHosts()
+        guard let planner = try observe()?.planner,
+            ([planner.base] + planner.hosts.map(\.record)).allSatisfy({ $0?.hasFormerKey != true })
+        else {
+            throw LauncherError(
+                "a host has not saved the new record. Correct that, then type the same again")
+        }
+        for backup in try folder.state.backups where FileStatus("\(backup)/\(Self.fileName)") != nil
+        {
+            let own = SealedRecord.open(
+                try SealedRecord.text(in: "\(backup)/\(Self.fileName)"),
+                with: try folder.state.recoveryKey)
+            if own != nil { try copy(into: backup) }
+        }
+        try folder.store.update { $0.recoveryKey = $0.recoveryKey?.withoutFormer }
+    }
+
     private func otherKey(_ state: EnsembleState) -> LauncherError {
         LauncherError(
             .wrong,

@@ -21,6 +21,7 @@ package struct EnsembleFolder: Hashable, Sendable {
     // Messages name these files of the store.
     package var identityPath: String { path + "/identity" }
     package var credentialPath: String { path + "/operator" }
+    package var secretPath: String { path + "/secret/servers" }
     package var authorityPath: String { path + "/tls/ca.json" }
     package var recoveryKeyPath: String { path + "/recovery-key" }
     package var removedPath: String { path + "/removed" }

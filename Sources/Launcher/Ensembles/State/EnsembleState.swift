@@ -28,6 +28,8 @@ package struct EnsembleState: Equatable, Sendable {
     package var hasBegun = false
     /// Nil if the members cannot be changed.
     package var credential: OperatorCredential?
+    /// The secret by which the servers know each other, or `off`; nil in a folder of release 0.4.
+    package var secret: String?
     package var authority: AuthorityRecord?
     var certificates: [IssuedCertificate] = []
     package var holds: [Int: Hold] = [:]
@@ -81,6 +83,7 @@ package struct EnsembleState: Equatable, Sendable {
         spec = new
         for server in new.servers where holds[server.id] == .stopped { holds[server.id] = nil }
         guard startsAll else { return }
+        ensureSecret()
         credential = credential ?? .random()
         identity = identity ?? randomIdentity()
     }

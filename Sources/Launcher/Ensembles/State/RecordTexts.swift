@@ -44,7 +44,9 @@ extension StateTexts {
 
     /// Files that change together have one group.
     private static func group(of name: String) -> String {
-        let isAlone = name.hasPrefix("held-") || name.hasSuffix(".json") || name == "begun"
+        let isAlone =
+            name.hasPrefix("held-") || name.hasSuffix(".json")
+            || ["begun", "secret/servers"].contains(name)
         return isAlone || RecordMutant.groupsSplit.isOn ? name : "launcher"
     }
 

@@ -1,5 +1,6 @@
 import EnsemblePlan
 import Formats
+import ServerCore
 import Specs
 
 /// The texts of the state's files, by their paths in the folder.
@@ -60,6 +61,11 @@ struct StateFile: Sendable {
         Self(
             "operator", optional: \.credential, .deletable, .dispensable,
             read: OperatorCredential.init(file:), write: { line($0.authentication) }),
+        // It has a folder of its own, which the container of a backup mounts.
+        Self(
+            "secret/servers", optional: \.secret, .lasting, .dispensable,
+            read: { (try? ServerSecret($0, file: "")) == nil ? nil : lines($0)?.first }, write: line
+        ),
         Self(
             "tls/ca.json", optional: \.authority, .lasting, read: { AuthorityRecord($0) },
             write: \.text),
@@ -85,7 +91,7 @@ struct StateFile: Sendable {
             read: { lines($0)?.first }, write: line),
         Self("backups", \.backups, .local, .repeating, .dispensable, read: lines, write: text),
         Self(
-            "recovery-key", optional: \.recoveryKey, .local, read: { RecoveryKey($0) },
+            "recovery-key", optional: \.recoveryKey, .local, read: { RecoveryKey(stored: $0) },
             write: \.text),
         Self(
             SealedRecord.fileName, optional: \.record, .local, .dispensable,

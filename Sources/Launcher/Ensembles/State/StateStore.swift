@@ -168,7 +168,7 @@ package final class StateStore: Sendable {
     private func putAside(_ name: String, _ fault: StateFile.Fault) throws {
         let text = "\(path(name)) was \(fault.rawValue), and aviary has repaired that"
         guard fault != .missing else { return say(text) }
-        let parent = name.hasPrefix("tls/") ? path("tls") : folder.path
+        let parent = AtomicFile.parent(of: path(name))
         let file = name.split(separator: "/").last ?? ""
         let aside = try SetAside.move(
             path(name), into: parent, as: "\(file).damaged", in: fileSystem)
@@ -181,13 +181,13 @@ package final class StateStore: Sendable {
                 try fileSystem.makeDirectory("\(folder.removedPath)/\(each)")
             }
         } else if let text {
-            if name.hasPrefix("tls/") {
-                try LauncherFile.makeDirectory(path("tls"), in: fileSystem)
+            if name.contains("/") {
+                try LauncherFile.makeDirectory(AtomicFile.parent(of: path(name)), in: fileSystem)
             }
             try LauncherFile.write(text, to: path(name), in: fileSystem)
         } else if try fileSystem.exists(path(name)) {
             try fileSystem.remove(path(name))
-            try fileSystem.syncDirectory(name.hasPrefix("tls/") ? path("tls") : folder.path)
+            try fileSystem.syncDirectory(AtomicFile.parent(of: path(name)))
         }
     }
 

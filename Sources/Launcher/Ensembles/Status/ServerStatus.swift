@@ -48,6 +48,8 @@ package struct ServerStatus: Sendable {
     package var earlyWarnings: [String: Int] = [:]
     /// Whether the server has TLS or logins, but every client may change `/`.
     package var isRootOpen = false
+    /// Whether any program can act as a server at this one; nil if it does not tell.
+    package var hasOpenQuorumPorts: Bool?
     /// Whether the server serves only the applications that its data names.
     package var hasApplications = false
     /// The sentences of these warnings, as far as the server tells them.
@@ -214,6 +216,7 @@ package struct ServerStatus: Sendable {
         incident = answer.figures["zk_health_incident"]
         hasApplications = answer.figures["zk_applications"] != nil
         isRootOpen = answer.figures.count("zk_root_open") == 1
+        hasOpenQuorumPorts = answer.figures["zk_quorum_ports"].map { $0 == "open" }
         digests = TreeDigests(answer.figures["zk_tree_digest"])
         leaderDigests = TreeDigests(answer.figures["zk_leader_tree_digest"])
         read(configuration: answer.configuration)

@@ -117,6 +117,7 @@ package struct ServerFacts: Equatable, Sendable {
     /// The number of early warnings in the server's log that still hold, by kind.
     package var earlyWarnings: [String: Int] = [:]
     package var isRootOpen = false
+    package var hasOpenQuorumPorts: Bool?
     /// Whether it has answered at all, if only that it does not serve.
     package var hasAnswered = false
     package var hasApplications = false

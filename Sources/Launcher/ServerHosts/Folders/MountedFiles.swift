@@ -1,6 +1,7 @@
 // The files that keys of a spec name: keys and certificates for TLS, and a JAAS file. A container
 // has only files that are mounted.
 
+import Configuration
 import Formats
 package import Messages
 package import Specs
@@ -36,6 +37,7 @@ package enum MountedFiles {
 
     package static func isFile(_ key: String) -> Bool {
         key == "java.security.auth.login.config" || key == "java.security.krb5.conf"
+            || key == SecretFile.key
             || (key.hasPrefix("ssl.") || key.hasPrefix("metricsProvider.ssl."))
                 && [".location", ".passwordPath"].contains { key.hasSuffix($0) }
     }

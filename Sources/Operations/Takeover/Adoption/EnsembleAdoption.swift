@@ -94,7 +94,7 @@ package final class EnsembleAdoption: ServerRestarter {
             )
         }
         notes = [
-            "Each server starts from its former zoo.cfg again. The supervisor and the backup end."
+            "Each server starts from its former zoo.cfg again. The supervisor, the backup and the launcher's secret end."
         ]
     }
 
@@ -177,6 +177,11 @@ package final class EnsembleAdoption: ServerRestarter {
                     throw LauncherError(
                         "another command has changed \(folder.name). Type the same again")
                 }
+                // The servers would keep the secret, and nothing would manage it any more.
+                let ensemble = try ManagedEnsemble(folder)
+                guard ensemble.state.secret != nil, !ensemble.hasOwnSecretFile else { return }
+                var rotation = try SecretRotation(folder) { _ in }
+                try rotation.changeServersSecret(isOff: true).awaitSecretOff()
             }
             try Files.move(folder.path, to: hidden.path)
         } else if !Self.isOpen(folder) {
@@ -184,6 +189,8 @@ package final class EnsembleAdoption: ServerRestarter {
                 $0.credential = credential
                 $0.begin(spec, startsAll: true)
                 $0.hasBegun = true
+                // The next `apply` makes one. Until then, an interrupted adoption can turn round without a trace.
+                $0.secret = nil
             }
         }
         lock = try ChangeLock(hidden)
