@@ -39,6 +39,7 @@ struct DoctorTests {
             var server = ServerFacts(id: id, directory: "/var/local/\(id)")
             server.mode = id == 3 ? "leader" : "follower"
             server.lag = 0
+            server.hasOpenQuorumPorts = false
             server.configurationVersion = "100000000"
             server.members = committed
             server.membersFile = "/var/local/\(id)/zoo.cfg.dynamic.100000000"

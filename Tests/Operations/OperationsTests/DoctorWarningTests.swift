@@ -1,5 +1,6 @@
 // The doctor's findings about the warnings of servers, and about trees that differ.
 
+import Configuration
 import ServerProbes
 import Testing
 
@@ -29,6 +30,18 @@ struct DoctorWarningTests {
         #expect(Doctor.examine(facts).map(\.severity) == [.hint])
         facts.servers[1].warnings = [ServerWarning(.health, "its disk hangs")]
         #expect(Doctor.examine(facts).map(\.code) == ["server-sick"])
+    }
+
+    @Test func `open quorum ports are reported, also for a release that does not tell`() {
+        var facts = DoctorTests.healthy
+        facts.servers[0].hasOpenQuorumPorts = true
+        facts.servers[1].hasOpenQuorumPorts = nil
+        let findings = Doctor.examine(facts)
+        #expect(findings.map(\.code) == ["quorum-ports-open"])
+        #expect(findings.first?.text.contains("servers 1, 2 ") == true)
+        facts.servers[0].warnings = [ServerWarning(.secret, "that waits for server 2")]
+        facts.servers[1].settings.quorumLogin.isDemanded = true
+        #expect(Doctor.examine(facts).map(\.code) == ["secret-waiting"])
     }
 
     @Test func `trees are compared at the newest zxid that two servers have`() {
