@@ -148,6 +148,7 @@ def test_a_server_with_an_empty_disk_gets_the_data_from_the_others(aviary, kazoo
 def test_a_data_directory_can_go_to_apache_zookeeper_and_back(aviary, kazoo, started):
     aviary.do("up", "--detach")
     folder, address = aviary.local / "2", aviary.servers()[2]["client"]
+    aviary.do("secret", "off")
     aviary.do("stop", 2)
     port = int(address.rsplit(":", 1)[1])
     theirs = Server("apache", aviary.folder / "apache", port, {}, identity=2)

@@ -53,6 +53,7 @@ def test_a_lost_or_wrong_file_opens_nothing(make_ensemble: Any) -> None:
     eventually(lambda: "needs at least 32" in ensemble[1].word("mntr"), 20, "the warning")
     ensemble[1].stop()
     assert ensemble[1].start().process.wait(30) == 65 and not is_open(ensemble, 2)
+    ensemble[1].kill()
     (ensemble[1].folder / "aviary.secret").unlink()
     ensemble[1].start().wait_serving()
     assert not is_open(ensemble, 1)

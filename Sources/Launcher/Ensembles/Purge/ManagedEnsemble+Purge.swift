@@ -122,7 +122,9 @@ extension ServerFolder {
         let former = all.filter { $0.wholeMatch(of: /removed-\d+-[0-9a-f]+/) != nil }
         // The identity leaves last, so that a second attempt still knows the owner.
         let own =
-            ["version-2", "myid", "initialize"] + ClientRecordFile.names + [DataIdentity.fileName]
+            ["version-2", "myid", "initialize", "aviary-secrets"] + ClientRecordFile.names + [
+                DataIdentity.fileName
+            ]
         return OutsideFiles(
             host: server.host, directory: directory, names: former + own.filter(all.contains),
             isHostFolder: false)
