@@ -565,7 +565,7 @@ def test_the_log_of_a_waiting_container_has_the_command_to_begin(project):
     ensemble = project(re.sub(r"\n +(build|ports): .*", "", (FILES / "three-servers.yaml").read_text()))
     ensemble("up", "-d", "zoo1", "zoo2")
     first = ensemble.container("zoo1")
-    eventually(lambda: "waits for server 3" in first.log, 60, "the reason for the wait")
+    eventually(lambda: "waits for server 3. If the ensemble has run" in first.log, 60, "the reason for the wait")
     first.exec("aviary", *advised(first.log, "recover"))
     assert "Created" in ensemble.container("zoo2").wait_ready().exec("aviary", "cli", "create", "/first", check=False)
 
