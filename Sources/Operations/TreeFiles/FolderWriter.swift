@@ -26,6 +26,8 @@ struct FolderWriter {
                 "\(folder) has files that are no export, and an export replaces all files. Choose a "
                     + "new folder")
         }
+        // The names of files are those of znodes.
+        try fileSystem.makePrivateDirectory(folder)
         if names.contains(SpecialFile.unfinished) { try FileTree.remove(top, in: fileSystem) }
     }
 

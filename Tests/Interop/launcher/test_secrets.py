@@ -86,6 +86,9 @@ def test_a_rotation_needs_all_servers_and_a_backup_needs_the_secret(aviary: Laun
     aviary.do("backup", tmp_path / "copy", "--once", "--server", aviary.addresses(), "--secret", folder / "secret/servers")
     aviary.do("backup", tmp_path / "copy", "--once", "--config", folder / "1/zoo.cfg")
     assert not list((tmp_path / "copy").rglob("aviary-secrets"))
+    aviary.do("cli", "create", "/name", "data")
+    aviary.do("tree", "export", "/", tmp_path / "export")
+    assert not [each for each in (tmp_path / "export", *(tmp_path / "export").rglob("*")) if each.stat().st_mode & 0o077]
     aviary.do("stop", 3)
     before = [(folder / name).read_text() for name in ("secret/servers", "operator")]
     for kind in ("servers", "administrator"):
@@ -130,3 +133,7 @@ def test_generate_keeps_the_secret(aviary: Launcher, tmp_path: pathlib.Path) -> 
         return {(each.read_text(), each.stat().st_mode & 0o777) for each in files}
     [(text, mode)] = generate(3)
     assert len(text) == 65 and mode == 0o600 and generate(5) == {(text, mode)}
+    # A file that cannot be read is not a missing one.
+    (tmp_path / "out/1/aviary.secret").write_text("a" * (65 << 20))
+    code, _, said = aviary("generate", tmp_path / "spec.yaml", "--out", tmp_path / "out")
+    assert code != 0 and "aviary.secret" in said and (tmp_path / "out/1/aviary.secret").stat().st_size == 65 << 20

@@ -35,8 +35,11 @@ struct GenerateCommand: ParsableCommand {
                 ServerFolder.generated($0, of: read, in: Files.absolute(out))
             }
             for folder in folders { try folder.write(in: POSIXFileSystem()) }
-            let secret = folders.lazy.compactMap(\.secret).first ?? SecretFile.random()
-            for folder in folders where folder.secret == nil { try folder.write(secret: secret) }
+            let found = try folders.map { try $0.secret() }
+            let secret = found.compactMap(\.self).first ?? SecretFile.random()
+            for (folder, own) in zip(folders, found) where own == nil {
+                try folder.write(secret: secret)
+            }
             let paths = folders.map(\.configurationPath)
             output.show(
                 .fields(["ensemble": .string(read.name), "files": .list(paths.map { .string($0) })]

@@ -1,6 +1,7 @@
 // Removes a stopped ensemble: deletes its files, or sets the same files aside.
 
 internal import AviaryRecords
+import Configuration
 import Messages
 internal import ServerHosts
 import Specs
@@ -122,7 +123,7 @@ extension ServerFolder {
         let former = all.filter { $0.wholeMatch(of: /removed-\d+-[0-9a-f]+/) != nil }
         // The identity leaves last, so that a second attempt still knows the owner.
         let own =
-            ["version-2", "myid", "initialize", "aviary-secrets"] + ClientRecordFile.names + [
+            ["version-2", "myid", "initialize", SecretFile.storedName] + ClientRecordFile.names + [
                 DataIdentity.fileName
             ]
         return OutsideFiles(

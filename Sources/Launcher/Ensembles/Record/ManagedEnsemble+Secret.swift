@@ -14,11 +14,14 @@ extension ServerFolder {
     private var secretPath: String { SecretFile.path(beside: configurationPath) }
 
     /// The secret in the file beside zoo.cfg; nil if there is none.
-    package var secret: String? { text(of: secretPath)?.filter { !$0.isWhitespace } }
+    package func secret() throws -> String? {
+        try LauncherFile.text(secretPath, in: fileSystem)?.filter { !$0.isWhitespace }
+    }
 
     /// Writes that file, which a running server reads within a second.
     package func write(secret new: String) throws {
-        guard secret != new else { return }
+        // A copy that cannot be read is replaced.
+        guard (try? secret()) != new else { return }
         try LauncherFile.write(new + "\n", to: secretPath, in: fileSystem)
     }
 }

@@ -4,6 +4,8 @@ package enum SecretFile {
     package static let key = "aviary.secretFile"
     /// The name of the file beside zoo.cfg, which counts if the key is not set.
     package static let name = "aviary.secret"
+    /// The name of the file in the data directory, in which a server keeps the secrets that it accepts.
+    package static let storedName = "aviary-secrets"
     /// The content that turns the secret off.
     package static let off = "off"
     /// Every client can test guesses against the password of its session, so a secret must be long.

@@ -16,7 +16,7 @@ struct SecretFiles {
         let named = files.configuration.secretFile
         source = named.map(AbsolutePath.of) ?? SecretFile.path(beside: files.path)
         isSourceNamed = named != nil
-        stored = files.configuration.dataDirectory + "/aviary-secrets"
+        stored = files.configuration.dataDirectory + "/" + SecretFile.storedName
         self.fileSystem = fileSystem
     }
 
