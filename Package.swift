@@ -297,7 +297,7 @@ let package = Package(
             "Operations/Manifests",
             [
                 "Configuration", "ContainerImage", "Ensembles", "Formats", "Messages",
-                "ServerHosts", "Specs",
+                "ServerHosts", "Specs", "Storage",
             ]),
         // What runs beside an ensemble: restarts, renewals, the backup, repairs and the preferred leader
         module(

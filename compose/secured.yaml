@@ -17,6 +17,8 @@ x-server: &server
       server.1=zoo1:2888:3888;127.0.0.1:2181
       server.2=zoo2:2888:3888;127.0.0.1:2181
       server.3=zoo3:2888:3888;127.0.0.1:2181
+    # The passwords of sessions come from this secret. The first server that starts makes it.
+    ZOO_CFG_aviary_secretFile: /shared/secret
     ZOO_CFG_secureClientPort: "2281"
     ZOO_CFG_ssl_keyStore_location: /tls/server.pem
     ZOO_CFG_ssl_trustStore_location: /tls/ca.pem
@@ -33,19 +35,20 @@ services:
     <<: *server
     hostname: zoo1
     ports: ["2281:2281"]
-    volumes: ["data1:/data", "datalog1:/datalog", *key, *ca]
+    volumes: ["data1:/data", "datalog1:/datalog", "shared:/shared", *key, *ca]
   zoo2:
     <<: *server
     hostname: zoo2
     ports: ["2282:2281"]
-    volumes: ["data2:/data", "datalog2:/datalog", *key, *ca]
+    volumes: ["data2:/data", "datalog2:/datalog", "shared:/shared", *key, *ca]
   zoo3:
     <<: *server
     hostname: zoo3
     ports: ["2283:2281"]
-    volumes: ["data3:/data", "datalog3:/datalog", *key, *ca]
+    volumes: ["data3:/data", "datalog3:/datalog", "shared:/shared", *key, *ca]
 
 volumes:
+  shared:
   data1:
   data2:
   data3:

@@ -1,5 +1,6 @@
 # Three servers in a Docker Swarm, each on the node that has its label, as its data are there:
 #   docker node update --label-add zoo1=yes NODE      # the same for zoo2 and zoo3
+#   openssl rand -hex 32 | docker secret create zookeeper -     # the servers know each other by this secret
 #   AVIARY_IMAGE=registry/aviary docker stack deploy -c compose/swarm.yaml zookeeper
 # Clients connect to the nodes at 2181, 2182 and 2183, and within the network to zoo1:2181,zoo2:2181,zoo3:2181.
 #
@@ -9,9 +10,11 @@ version: "3.8"  # older clients want to know
 x-server: &server
   image: ${AVIARY_IMAGE:-aviary}
   read_only: true
+  secrets: [zookeeper]
   environment:
     # Clients on the host do not know these names, so Curator must keep its connect string.
     ZOO_CFG_aviary_advertiseAddresses: never
+    ZOO_CFG_aviary_secretFile: /run/secrets/zookeeper
     ZOO_SERVERS: >-
       server.1=zoo1:2888:3888;2181
       server.2=zoo2:2888:3888;2181
@@ -41,6 +44,9 @@ services:
     deploy: {<<: *deploy, placement: {constraints: [node.labels.zoo3 == yes]}}
     ports: [{target: 2181, published: 2183, mode: host}]
     volumes: ["data3:/data", "datalog3:/datalog"]
+
+secrets:
+  zookeeper: {external: true}
 
 volumes:
   data1:

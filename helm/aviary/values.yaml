@@ -146,6 +146,9 @@ admin:
   # A Secret whose key `credential` is user:password.
   existingSecret: ""
 
+# The servers prove a secret to each other, which the first pod makes in the Secret NAME-servers. Turn it off before you go back to an image of 0.4.
+serverSecret: true
+
 # Logins with user and password (SASL). Lists are separated by commas.
 auth:
   client:

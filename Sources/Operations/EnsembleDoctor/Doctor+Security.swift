@@ -49,8 +49,6 @@ extension Doctor {
 
     /// Warns of quorum and election ports that need no secret, certificate or login.
     func examineQuorumPorts() -> [Finding] {
-        // The chart closes these ports by a NetworkPolicy, which a server cannot see.
-        guard !facts.isInPod else { return [] }
         // A server that waits for its secret says why. An older release tells nothing.
         let ids = facts.servers.filter { server in
             let isOfOldRelease =
@@ -67,7 +65,9 @@ extension Doctor {
                     + "so read and change all data",
                 remedy: facts.isExternal
                     ? byHand(
-                        "give all servers one secret: see \"The secret between servers\" in Reference/SECURITY.md"
+                        facts.isInPod
+                            ? "upgrade with the chart's value serverSecret=true, or render the manifests again"
+                            : "give all servers one secret: see \"The secret between servers\" in Reference/SECURITY.md"
                     )
                     : command(.secretRotate, "servers"))
         ]

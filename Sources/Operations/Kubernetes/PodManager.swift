@@ -15,10 +15,6 @@ final class PodManager {
     /// The seconds that a new pod may need to find its first leader, also by DNS.
     private static let startSeconds = 45.0
     private static let handOverCountMax = 5
-    /// The extra time in which a client can find another server.
-    ///
-    /// kazoo first tries the addresses from when it connected, each for up to a session timeout.
-    private static let searchMilliseconds: Int32 = 30_000
     /// The seconds without a leader after which there is no quorum left to protect.
     private static let electionSeconds = 20.0
 
@@ -85,8 +81,8 @@ final class PodManager {
         let now = context.thread.now
         drainingSince = drainingSince ?? now
         if now - (drainingSince ?? now) >= PodManager.drainSeconds || !duties.hasOtherServers {
-            if duties.cluster.dnsCacheSeconds > 0 {
-                control.prolongSessions(by: PodManager.searchMilliseconds)
+            if duties.cluster.searchMilliseconds > 0 {
+                control.prolongSessions(by: duties.cluster.searchMilliseconds)
                 await context.thread.sleep(milliseconds: 200)
             }
             control.stop()

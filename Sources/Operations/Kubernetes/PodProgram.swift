@@ -75,6 +75,8 @@ package final class PodProgram {
             }
             let plan = try Container.prepare(arguments, subcommands: [], adding: variables)
             show(plan)
+            let secret = plan.startedConfiguration.map { PodSecret(context, beside: $0) }
+            await secret?.pass()
             let client = ProbeAddress(
                 host: plan.client.host, port: plan.client.port,
                 security: plan.access.security { credential.authentication })
@@ -85,7 +87,8 @@ package final class PodProgram {
                     ?? ProcessEnvironment[PodProgram.identityName])
             let settings = PodSettings(context, arguments: arguments, variables: variables)
             let upkeep = PodUpkeep(
-                context, PodAccess(context, leader.access), credential: credential.authentication)
+                context, PodAccess(context, leader.access), secret,
+                credential: credential.authentication)
             return try await serve(plan, manager, settings, upkeep, isEnding)
         }
     }

@@ -7,7 +7,7 @@ import ServerHosts
 import Storage
 import SystemCalls
 
-/// The rare work of a running pod: the password's Secret, the backup's metrics, stranded pods, and warnings.
+/// The rare work of a running pod: its Secrets, the backup's metrics, stranded pods, and warnings.
 final class PodUpkeep {
     private static let seconds = 5.0
     /// The API server restarts now and then, so only a longer failure is a warning.
@@ -16,6 +16,7 @@ final class PodUpkeep {
 
     private let context: PodContext
     private let access: PodAccess
+    private let secret: PodSecret?
     /// The administrator's `user:password` with which the server has started.
     private let credential: String
     private var next = 0.0
@@ -28,14 +29,18 @@ final class PodUpkeep {
 
     private var pod: Pod { context.pod }
 
-    init(_ context: PodContext, _ access: PodAccess, credential: String) {
+    init(_ context: PodContext, _ access: PodAccess, _ secret: PodSecret?, credential: String) {
         (self.context, self.access, self.credential) = (context, access, credential)
+        self.secret = secret
     }
 
     /// Does the work if it is due, or if the pod's server has just stopped.
     func pass(_ hold: PodHold?, isLast: Bool = false) async {
         let (now, cluster) = (context.thread.now, context.watch.state)
-        if !isLast { access.pass() }
+        if !isLast {
+            access.pass()
+            await secret?.pass()
+        }
         guard now >= next || isLast else { return }
         next = now + PodUpkeep.seconds
         let wishes = cluster.set?.wishes ?? [:]
@@ -47,6 +52,7 @@ final class PodUpkeep {
                 "\(pod.name) has put the password back into the Secret \(pod.secretName)")
         }
         guard !isLast else { return }
+        context.control.allowSearch(milliseconds: cluster.searchMilliseconds)
         await replaceStranded(now: now)
         var warnings = cluster.set == nil ? [] : backupWarnings(service: wishes["backup"])
         failingSince = cluster.isCurrent ? nil : failingSince ?? now
@@ -74,7 +80,7 @@ final class PodUpkeep {
                 "restore.from has no effect, because the ensemble exists already. Remove the value. "
                     + "To replace the data: uninstall, delete the claims, and install again")
         }
-        if let warning = access.warning { warnings.append(warning) }
+        warnings += [access.warning, secret?.warning].compactMap(\.self)
         for text in warnings { context.events.state(.warning, "Trouble", "\(pod.name): \(text)") }
         if let hold, case .quorum = hold { warnings.append(hold.text(about: pod, cluster.set)) }
         context.control.warn(warnings)

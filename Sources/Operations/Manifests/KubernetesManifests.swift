@@ -125,7 +125,7 @@ package struct KubernetesManifests {
         let policy = isForTLSAlone ? [networkPolicy] : []
         let documents =
             [services, disruptionBudget] + policy
-            + [secret, record, rights, try statefulSet(), formerDeployment]
+            + [secret, serverSecret, record, rights, try statefulSet(), formerDeployment]
         return head + documents.map { "---\n" + $0 }.joined()
     }
 
@@ -260,6 +260,19 @@ package struct KubernetesManifests {
             """
     }
 
+    private var serverSecret: String {
+        """
+        # The first pod writes the secret here by which the servers know each other.
+        apiVersion: v1
+        kind: Secret
+        metadata:
+          name: \(name)-servers
+          labels: \(labels)
+        type: Opaque
+
+        """
+    }
+
     private var record: String {
         """
         # The pods record here that the ensemble is founded. A pod with an empty volume then only joins.
@@ -286,7 +299,7 @@ package struct KubernetesManifests {
               - {apiGroups: [apps], resources: [statefulsets], resourceNames: [\(name)], verbs: [watch]}
               - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
               - {apiGroups: [""], resources: [configmaps], resourceNames: [\(name)-ensemble], verbs: [get, watch, patch]}
-              - {apiGroups: [""], resources: [secrets], resourceNames: [\(name)-operator], verbs: [get, patch]}
+              - {apiGroups: [""], resources: [secrets], resourceNames: [\(name)-operator, \(name)-servers], verbs: [get, patch]}
               - {apiGroups: [""], resources: [pods], resourceNames: [\(podNames)], verbs: [get, delete]}
               - {apiGroups: [""], resources: [events], verbs: [create]}
             ---

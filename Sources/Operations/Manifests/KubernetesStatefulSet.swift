@@ -38,9 +38,9 @@ struct KubernetesStatefulSet {
 
     /// The roles are not in the template of the pods, because a change of that restarts all servers.
     private var annotations: String {
-        roles.isEmpty
-            ? ""
-            : "  annotations:\n    aviary/members: |\n" + roles.map { "      \($0)\n" }.joined()
+        let members = "    aviary/members: |\n" + roles.map { "      \($0)\n" }.joined()
+        return "  annotations:\n    aviary/secret: \(name)-servers\n"
+            + (roles.isEmpty ? "" : members)
     }
 
     private func probe(_ kind: String) -> String {

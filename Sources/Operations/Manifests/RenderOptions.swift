@@ -1,3 +1,4 @@
+import Configuration
 import Formats
 
 /// The settings of a rendering that are not in the spec.
@@ -8,6 +9,8 @@ package struct RenderOptions: Sendable {
     package var binary = "/usr/local/bin/aviary"
     /// The `user:password` of the administrator, who may change the members; nil if the pods make one.
     package var authentication: String?
+    /// The secret between the servers (systemd).
+    package var secret = SecretFile.random()
 
     package init(authentication: String? = nil) { self.authentication = authentication }
 }

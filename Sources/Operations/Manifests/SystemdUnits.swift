@@ -1,31 +1,65 @@
-// Writes a systemd unit for each server, with the server's whole configuration.
+// Writes a systemd unit for each server, with the server's whole configuration. Every user can ask systemd
+// for the variables of a unit, so secrets are in a private file beside it.
 
+import Configuration
 internal import ContainerImage
 package import Messages
 internal import ServerHosts
 package import Specs
+import Storage
 
 /// Renders systemd units.
 package enum SystemdUnits {
-    /// Returns a unit for each server, to install on the host that the spec names.
+    /// Returns the units, and then their files with secrets, to install on the host that the spec names.
     package static func render(
         _ spec: EnsembleSpec, _ options: RenderOptions
     ) throws(LauncherError) -> [RenderedFile] {
         // As with 'aviary up': if all servers are on this machine, they serve only this machine.
         let spec = spec.closedByDefault()
-        var files: [RenderedFile] = []
-        for server in spec.servers { files.append(try unit(server, spec, options)) }
-        return files
+        var (units, secrets): ([RenderedFile], [RenderedFile]) = ([], [])
+        for server in spec.servers {
+            var (open, closed): ([String], [String]) = ([], [])
+            for (name, value) in try environment(server, spec, options) {
+                let line = "\(name)=\(value)"
+                if LauncherFile.holdsCredential(line) {
+                    closed.append(line)
+                } else {
+                    open.append(line)
+                }
+            }
+            units.append(try unit(server, spec, options, environment: open))
+            let head = "# \(stem(server, spec)).env: only root may read this file.\n"
+            secrets.append(
+                RenderedFile(
+                    name: stem(server, spec) + ".env",
+                    text: head + closed.map(SystemdText.fileLine).joined()))
+        }
+        return units + secrets
     }
 
-    /// Returns the name of a server's unit.
-    static func name(_ server: ServerSpec, _ spec: EnsembleSpec) -> String {
-        "aviary-\(spec.name)-\(server.id).service"
+    /// Returns the secret of an earlier rendering into this folder, also one with other servers.
+    package static func secret(of spec: EnsembleSpec, in folder: String) throws -> String? {
+        let (start, sign) = ("aviary-\(spec.name)-", ContainerVariables.secretName + "=")
+        for name in try POSIXFileSystem().list(folder).sorted()
+        where name.hasPrefix(start) && name.hasSuffix(".env")
+            && Int(name.dropFirst(start.count).dropLast(".env".count)) != nil
+        {
+            let lines = try LauncherFile.text("\(folder)/\(name)")?.split(
+                whereSeparator: \.isNewline)
+            guard let line = lines?.last(where: { $0.hasPrefix(sign) }) else { continue }
+            return line.dropFirst(sign.count).filter { !$0.isWhitespace && $0 != "\"" && $0 != "'" }
+        }
+        return nil
     }
 
-    private static func unit(
+    /// Returns the name of a server's files, without the extension.
+    private static func stem(_ server: ServerSpec, _ spec: EnsembleSpec) -> String {
+        "aviary-\(spec.name)-\(server.id)"
+    }
+
+    private static func environment(
         _ server: ServerSpec, _ spec: EnsembleSpec, _ options: RenderOptions
-    ) throws(LauncherError) -> RenderedFile {
+    ) throws(LauncherError) -> [ContainerVariables.Variable] {
         let variables = ContainerVariables(spec: spec)
         let home = "/var/lib/aviary/\(spec.name)-\(server.id)"
         let data = server.dataDir ?? home + "/data"
@@ -51,10 +85,20 @@ package enum SystemdUnits {
                 environment.append((name, address))
             }
         }
-        let lines = environment.map {
-            "Environment=\(SystemdText.quoted("\($0.name)=\($0.value)"))\n"
-        }.joined()
-        let name = name(server, spec)
+        if !(spec.config + server.config).contains(where: { $0.key.hasSuffix(SecretFile.key) }) {
+            environment.append((ContainerVariables.secretName, options.secret))
+        }
+        return environment
+    }
+
+    private static func unit(
+        _ server: ServerSpec, _ spec: EnsembleSpec, _ options: RenderOptions, environment: [String]
+    ) throws(LauncherError) -> RenderedFile {
+        let stem = stem(server, spec)
+        let lines =
+            environment.map { "Environment=\(SystemdText.quoted($0))\n" }.joined()
+            + "EnvironmentFile=/etc/systemd/system/\(stem).env\n"
+        let name = stem + ".service"
         let files = try MountedFiles.paths(server, of: spec)
         let sandbox = SystemdSandbox(
             written: [server.dataDir, server.dataLogDir].compactMap { $0 },
@@ -66,6 +110,7 @@ package enum SystemdUnits {
         let text = """
             # Server \(server.id) of the ensemble \(spec.name), for the host \(SystemdText.unquoted(server.host)), made by
             # 'aviary render systemd'. As root on that host:
+            #   install -m 600 \(stem).env /etc/systemd/system/
             #   cp \(name) /etc/systemd/system/ && systemctl daemon-reload
             #   systemctl enable --now \(name)\(note)
             [Unit]
@@ -97,7 +142,7 @@ package enum SystemdUnits {
     private static func owner(
         _ server: ServerSpec, _ spec: EnsembleSpec, _ sandbox: SystemdSandbox
     ) -> String {
-        let state = "StateDirectory=aviary/\(spec.name)-\(server.id)\n"
+        let state = "StateDirectory=aviary/\(spec.name)-\(server.id)\nStateDirectoryMode=0700\n"
         let places = sandbox.written
         guard !places.isEmpty else {
             // A dynamic user always has a private /tmp.

@@ -167,6 +167,16 @@ class Namespace:
         self.wait_ready(count, seconds)
         eventually(lambda: self.ask(0)["members"] == list(range(1, count + 1)), 60, f"{count} members", every=1.5)
 
+    def wait_secret(self, is_on: bool = True, phases: tuple[str, ...] = ("required", "complete")) -> str:
+        """Waits until all servers require one secret from each other, or none, and returns its id."""
+        def agreed() -> str | None:
+            addresses = [each["status"]["podIP"] for each in self.pods().values()]
+            found = json.loads(self.run("env", f"PYTHONPATH={places.INTEROP}", *self.program("stranger.py"), *addresses))
+            ids = {each["id"] for each in found}
+            is_done = all(each["phase"] in phases and each["open"] != is_on for each in found)
+            return ids.pop() if is_done and len(ids) == 1 else None
+        return eventually(agreed, 240, "the secret of all servers", 1)
+
     def lose(self, *ordinals: int) -> None:
         """Deletes pods with their volumes, and waits until new ones have taken their places."""
         old = {each: self.get("pvc", f"data-{self.pod(each)}")["metadata"]["uid"] for each in ordinals}

@@ -5,11 +5,15 @@ import struct
 from conformance import zkwire
 
 
+def figures(address: str) -> dict[str, str]:
+    host, _, port = address.rpartition(":")
+    return dict(line.split("\t", 1) for line in zkwire.four_letter_word(host, int(port), "srvr?aviary?", 5).splitlines())
+
+
 def phase(address: str) -> str:
     """Returns the phase of a server, or `off`."""
-    host, _, port = address.rpartition(":")
-    figures = dict(line.split("\t", 1) for line in zkwire.four_letter_word(host, int(port), "srvr?aviary?", 5).splitlines())
-    return "off" if figures["zk_secret_phase"] == "complete" and figures["zk_secret_id"] == "x0" else figures["zk_secret_phase"]
+    found = figures(address)
+    return "off" if found["zk_secret_phase"] == "complete" and found["zk_secret_id"] == "x0" else found["zk_secret_phase"]
 
 
 def usual_password(session: int) -> bytes:
@@ -29,12 +33,23 @@ def can_take(address: str, session: int) -> bool:
     return other.id == session
 
 
-def answers_strangers(election_port: int) -> bool:
+def answers_strangers(election_port: int, host: str = "127.0.0.1") -> bool:
     """Whether a server sends its vote to a caller that introduces itself as server 99 and votes."""
     address = b"127.0.0.1:1"
     vote = struct.pack(">iqqqqii", 0, 99, 0, 1, 0, 2, 0)
-    with socket.create_connection(("127.0.0.1", election_port), timeout=10) as stream:
+    with socket.create_connection((host, election_port), timeout=10) as stream:
         stream.sendall(struct.pack(">qqi", -65536, 99, len(address)) + address + struct.pack(">i", len(vote)) + vote)
+        try:
+            return stream.recv(1) != b""
+        except ConnectionResetError:
+            return False
+
+
+def admits_observers(quorum_port: int, host: str = "127.0.0.1") -> bool:
+    """Whether a leader answers a caller that introduces itself as the observer 99; such a caller would get all data."""
+    introduction = struct.pack(">qiq", 99, 0x10000, 0)
+    with socket.create_connection((host, quorum_port), timeout=10) as stream:
+        stream.sendall(struct.pack(">iqi", 16, 0, len(introduction)) + introduction + struct.pack(">i", -1))
         try:
             return stream.recv(1) != b""
         except ConnectionResetError:

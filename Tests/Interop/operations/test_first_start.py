@@ -5,7 +5,6 @@ The servers are plain processes. test_image.py has compose files whose servers d
 import os
 import pathlib
 import re
-import shlex
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
@@ -15,7 +14,8 @@ import pytest
 from harness import clients, places
 from harness.advice import advised
 from harness.launcher import Launcher
-from harness.manifests import render
+from harness.manifests import units
+from harness.manifests import variables as variables_of
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(120)]
@@ -44,9 +44,7 @@ class Servers:
             self.aviary.do("generate", self.spec, "--out", home.parent)
             return ["server", home / "zoo.cfg"], {}
         if self.form == "systemd":
-            units = render("systemd", self.spec, "--out", self.folder / "units").split()
-            text = pathlib.Path(units[number - 1]).read_text().replace("/var/lib/aviary", str(home.parent))
-            return ["entrypoint"], dict(shlex.split(line)[0].split("=", 1) for line in re.findall("^Environment=(.*)$", text, re.M))
+            return ["entrypoint"], variables_of(units(self.spec, "--out", self.folder / "units")[number - 1], home.parent)
         members = [f"server.{each}=127.0.0.1:{quorum}:{election};{client}" for each, (client, quorum, election) in self.ports.items()]
         variables = {"ZOO_MY_ID": str(number), "ZOO_CONF_DIR": str(home), "ZOO_DATA_DIR": f"{home}/data", "ZOO_DATA_LOG_DIR": f"{home}/data"}
         if self.form == "variables":

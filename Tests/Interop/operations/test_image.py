@@ -12,7 +12,7 @@ import pytest
 from kazoo.exceptions import SystemZookeeperError
 
 from conformance import zkwire as w
-from harness import apache_image, digest_md5, engine as engines, places
+from harness import apache_image, digest_md5, engine as engines, places, secret
 from harness.advice import advised
 from harness.certificates import Authority
 from harness.image import lasting, say
@@ -702,11 +702,14 @@ def test_swarm_file_starts_an_ensemble_that_keeps_data(engine, swarm, kazoo, tmp
     file.write_text(text)
     labels = [word for number in (1, 2, 3) for word in ("--label-add", f"zoo{number}=yes")]
     engine("node", "update", *labels, *engine("node", "ls", "-q").split())
+    (tmp_path / "secret").write_text(os.urandom(32).hex() + "\n")
+    engine("secret", "create", "zookeeper", str(tmp_path / "secret"))
     engine("stack", "deploy", "--resolve-image", "never", "-c", str(file), swarm)
     modes = [fastest_answer("127.0.0.1", port) for port in ports]
     assert sorted(modes) == ["follower", "follower", "leader"]
     client = kazoo(",".join(f"127.0.0.1:{port}" for port in ports))
-    client.create("/kept", b"in the swarm")
+    eventually(lambda: all(secret.figures(f"127.0.0.1:{port}")["zk_quorum_ports"] == "closed" for port in ports), 60, "the secret")
+    client.retry(client.create, "/kept", b"in the swarm")
     # The engine replaces a container. The new container uses the same data.
     engine("service", "update", "--force", "--detach=false", f"{swarm}_zoo1", seconds=90)
     fastest_answer("127.0.0.1", ports[0])

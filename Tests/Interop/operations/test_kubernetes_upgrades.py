@@ -67,6 +67,7 @@ def test_upgrade_from_bitnami(apache: None, cluster: Namespace, count: int) -> N
     cluster.wait_members(count, 400)
     say(f"upgrade of {count} servers from Apache ZooKeeper: {writer.pause()} s")
     assert volumes() == before
+    cluster.wait_secret()
     if count == 1:
         # While the only server is away, kazoo's delay between attempts can grow beyond the session's timeout.
         result = json.loads(writer.ask("end"))
@@ -89,6 +90,7 @@ def test_upgrade_of_released_manifests_that_also_grows(old_image: None, cluster:
     cluster.kubectl("rollout", "status", "deployment/zk-members", "--timeout=120s")
     cluster.wait_members(5, 400)
     require_program(cluster, places.aviary_binary(), cluster.pod(0))
+    cluster.wait_secret()
     say(f"upgrade of rendered manifests: {writer.pause()} s")
     assert cluster.get("secret", "zk-operator")["data"]["credential"] == password
     writer.check()
@@ -133,6 +135,8 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
     reach("installed", 3, previous.BINARY)
     cluster.helm(values)
     reach("upgraded", 3, places.aviary_binary())
+    assert "secret" in cluster.get("secret", f"{cluster.name}-servers")["data"]
+    eventually(lambda: all("The secret is required" in cluster.kubectl("logs", cluster.pod(each)) for each in (1, 2)), 120, "the secret", 2)
     restore("installed")
     cluster.helm(values | {"replicaCount": 4, "config": {"preAllocSize": 54321}})
     reach("changed", 4, places.aviary_binary())

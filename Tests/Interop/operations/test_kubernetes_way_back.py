@@ -24,7 +24,7 @@ CHANGES = {
     "admin": {"existingSecret": "missing"}, "auth": {"client": {"enabled": True, "serverUsers": "ann", "serverPasswords": "secret"}},
     "applications": {"shop": {"path": "/precious", "login": "ann"}},
     "tls": {"auto": True, "stage": "accepted"}, "service": {"ports": {"client": 2182}}, "metrics": {"enabled": True},
-    "backup": {"enabled": True}, "restore": {"from": "/late"}, "serviceAccount": {"name": "other"},
+    "backup": {"enabled": True}, "restore": {"from": "/late"}, "serviceAccount": {"name": "other"}, "serverSecret": False,
 }
 # These never become ready.
 FAILING = ("containerPorts", "resources", "admin")

@@ -11,7 +11,7 @@ import subprocess
 
 import pytest
 
-from harness import places
+from harness import manifests, places, secret
 from harness.manifests import render
 from harness.waiting import eventually
 
@@ -43,11 +43,11 @@ def test_manifests_are_valid(spec, version):
         validate.validate(document, version, strict=True)
         documents.remove(document)
     kinds = [document["kind"] for document in documents]
-    assert kinds == ["Service", "Service", "PodDisruptionBudget", "Secret", "ConfigMap", "ServiceAccount", "Role", "RoleBinding",
+    assert kinds == ["Service", "Service", "PodDisruptionBudget", "Secret", "Secret", "ConfigMap", "ServiceAccount", "Role", "RoleBinding",
                      "StatefulSet", "Deployment"]
     for document in documents:
         validate.validate(document, version, strict=True)
-    [container] = documents[8]["spec"]["template"]["spec"]["containers"]
+    [container] = documents[9]["spec"]["template"]["spec"]["containers"]
     names = [variable["name"] for variable in container["env"]]
     assert len(names) == len(set(names)), names
     wants_tls = "secured.yaml" in str(spec)
@@ -56,15 +56,15 @@ def test_manifests_are_valid(spec, version):
     mounted = {each["mountPath"] for each in container["volumeMounts"]}
     assert mounted == {"/data", "/run/aviary/admin"} | ({"/run/aviary/files"} if wants_tls else set())
     # The validator must find a mistake, or its success proves nothing.
-    documents[8]["spec"]["template"]["spec"]["containers"][0]["image"] = 7
+    documents[9]["spec"]["template"]["spec"]["containers"][0]["image"] = 7
     with pytest.raises(validate.ValidationError):
-        validate.validate(documents[8], version, strict=True)
+        validate.validate(documents[9], version, strict=True)
 
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="there is no systemd-analyze")
 @pytest.mark.parametrize("spec", [[], [places.ROOT / "conf/multi-host.yaml"]])
 def test_units_are_valid(tmp_path, spec):
-    files = render("systemd", *spec, "--binary", places.aviary_binary(), "--out", tmp_path / "units").split()
+    files = manifests.units(*spec, "--binary", places.aviary_binary(), "--out", tmp_path / "units")
     ran = subprocess.run(["systemd-analyze", "verify", *files], capture_output=True, text=True, timeout=30)
     assert ran.returncode == 0 and not ran.stderr, ran.stderr
     # The verifier must find a mistake, or its success proves nothing.
@@ -80,22 +80,21 @@ def test_servers_run_from_their_units(tmp_path, started, kazoo):
     spec.write_text(SPEC + "".join(
         f"  - {{id: {number}, ports: {{client: {ports[3 * number - 3]}, quorum: {ports[3 * number - 2]}, "
         f"election: {ports[3 * number - 1]}}}}}\n" for number in (1, 2, 3)))
-    units = render("systemd", spec, "--binary", places.aviary_binary(), "--out", tmp_path / "units").split()
     running = []
     try:
-        for unit in units:
-            text = open(unit).read().replace("/var/lib/aviary", str(tmp_path / "state"))
-            environment = dict(os.environ)
-            for line in re.findall("^Environment=(.*)$", text, re.M):
-                name, value = shlex.split(line)[0].split("=", 1)
-                environment[name] = value
-            [command] = re.findall("^ExecStart=(.*)$", text, re.M)
+        for number in range(3):
+            # Each server gets a new rendering, which must keep the secret.
+            unit = manifests.units(spec, "--binary", places.aviary_binary(), "--out", tmp_path / "units")[number]
+            assert not unit.with_suffix(".env").stat().st_mode & 0o077
+            environment = os.environ | manifests.variables(unit, tmp_path / "state")
+            [command] = re.findall("^ExecStart=(.*)$", unit.read_text(), re.M)
             running.append(subprocess.Popen(shlex.split(command), env=environment, stdout=subprocess.DEVNULL))
         clients = [ports[0], ports[3], ports[6]]
         client = kazoo(",".join(f"127.0.0.1:{port}" for port in clients))
         client.create("/unit", b"file")
         eventually(lambda: all("Mode: " in word(port, "srvr") for port in clients), 40, "the service of all three servers")
         assert "maxClientCnxns=77" in word(clients[0], "conf")
+        eventually(lambda: not any(map(secret.answers_strangers, ports[2::3])), 40, "the closed election ports")
     finally:
         for process in running:
             process.terminate()

@@ -24,19 +24,23 @@ def texts(count: int) -> list[str]:
 @pytest.mark.machine
 def test_systemd_reads_the_folders_of_a_spec_as_they_are(machine: Any, tmp_path: pathlib.Path) -> None:
     programs, folders = tmp_path / "programs", [f"/srv/{number}{text}" for number, text in enumerate(texts(24))]
-    servers = [{"id": number + 1, "dataDir": folder} for number, folder in enumerate(folders)]
+    servers = [{"id": number + 1, "dataDir": folder, "config": {"ssl.keyStore.password": "hidden" + folder.replace("\\", "")}}
+               for number, folder in enumerate(folders)]
     (tmp_path / "texts.yaml").write_text(json.dumps({"servers": servers}, ensure_ascii=False))
     # In place of the server, a script writes into the folder that the unit names.
-    (programs / "writer").write_text('#!/bin/sh\nprintf %s "$ZOO_MY_ID" >"$ZOO_DATA_DIR/id" && exec sleep 600\n')
+    (programs / "writer").write_text('#!/bin/sh\nprintf %s "$ZOO_CFG_ssl_keyStore_password" >"$ZOO_DATA_DIR/id" && exec sleep 600\n')
     (programs / "writer").chmod(0o755)
     render("systemd", tmp_path / "texts.yaml", "--binary", "/programs/writer", "--out", programs / "units")
-    machine("useradd --system zookeeper; cp /programs/units/* /etc/systemd/system; systemctl daemon-reload; systemctl start $(ls /programs/units)")
+    machine("useradd --system zookeeper; cp /programs/units/* /etc/systemd/system; systemctl daemon-reload; cd /programs/units; systemctl start *.service")
 
     def found() -> set[str]:
         return set(machine("find /srv -mindepth 1 \\( -type d -o -size +0 \\) -print").splitlines())
     expected = {*folders, *(f"{folder}/id" for folder in folders)}
     eventually(lambda: len(found()) >= len(expected), 60, "the files of all units", every=0.5)
     assert found() == expected
+    assert set(machine("find /srv -name id -exec cat {} ';' -exec echo ';'").splitlines()) == {each["config"]["ssl.keyStore.password"] for each in servers}
+    shown = machine("setpriv --reuid=nobody sh -c 'systemctl show aviary-texts-1; cat /etc/systemd/system/aviary-*'", check=False)
+    assert "ZOO_MY_ID=1" in shown and "hidden" not in shown and "AVIARY_SECRET" not in shown
 
 
 def test_a_client_writes_no_line_of_the_log(make_ensemble: Any, kazoo: Any) -> None:

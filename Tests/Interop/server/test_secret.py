@@ -26,18 +26,24 @@ def is_open(ensemble: Any, number: int) -> bool:
     return secret.answers_strangers(int(ensemble.members[number - 1].split(":")[2]))
 
 
+def admits_observers(ensemble: Any) -> bool:
+    return secret.admits_observers(int(ensemble.members[ensemble.leader().identity - 1].split(":")[1]))
+
+
 def test_a_running_ensemble_closes_rotates_and_opens_with_its_sessions(make_ensemble: Any, kazoo: Any) -> None:
     ensemble = make_ensemble(4, config={"tickTime": 1000, "maxSessionTimeout": 4000}, observers=[4]).start().wait_ready()
     client = kazoo(ensemble.addresses)
     client.create("/lock", ephemeral=True)
     session, passwords = client.client_id[0], {client.client_id[1]}
     assert is_open(ensemble, 1) and passwords == {secret.usual_password(session)}
+    assert admits_observers(ensemble)
     for text in ("a" * 32, "b" * 32):
         give(ensemble, text)
         eventually(lambda: client.client_id[1] not in passwords, 30, "a new password")
         wait_for(ensemble, "complete")
         passwords.add(client.client_id[1])
         ensemble.wait_ready()
+        assert not admits_observers(ensemble)
         assert not any(is_open(ensemble, each.identity) or secret.can_take(each.address, session) for each in ensemble)
     assert stat.S_IMODE((ensemble[1].data / "aviary-secrets").stat().st_mode) == 0o600
     give(ensemble, "off")

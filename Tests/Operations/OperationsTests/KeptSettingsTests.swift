@@ -41,6 +41,23 @@ import Testing
         }
     }
 
+    @Test func `an admin port that the old server does not have stays closed`() throws {
+        try withFolder(["zoo.cfg": "dataDir=data\nclientPort=2181\n"]) { folder in
+            func kept(_ ports: Set<Int>?, _ options: String...) -> [String] {
+                var old = KeptSettingsTests.java(options, in: folder)
+                old.ports = ports
+                return old.successor("aviary", "zoo.cfg").serverOptions
+            }
+            let (closing, port) = (
+                "-Dzookeeper.admin.enableServer=false", "-Dzookeeper.admin.serverPort=9090"
+            )
+            #expect(kept([2181]) == [closing] && kept([2181], closing) == [closing])
+            #expect(kept([2181, 8080], port) == [port, closing])
+            #expect(kept([2181, 9090], port) == [port])
+            #expect(kept([2181, 8080]).isEmpty && kept([]).isEmpty && kept(nil).isEmpty)
+        }
+    }
+
     @Test func `only settings with an effect differ`() throws {
         try withFolder(["zoo.cfg": "dataDir=data\nsnapCount=7\n"]) { folder throws in
             func differences(_ options: [String], in place: String? = nil) throws -> String? {

@@ -58,15 +58,25 @@ func `a server is found by its command line`(line: String, file: String?) {
             .split(separator: "|", omittingEmptySubsequences: false).dropLast().map(String.init)
     }
 
-    /// Lets a shell run the line that writes the unit, and returns the lines of the unit.
+    /// Lets a shell run the line that writes the unit, and returns the lines of the unit and its private file.
     private func unit(_ line: String, name: String = "zookeeper.service") throws -> [String] {
         let path = NSTemporaryDirectory() + "unit-\(UInt64.random(in: 0 ... .max))"
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let target = ">'/etc/systemd/system/\(name).d/~aviary-takeover.conf'"
-        try #require(line.hasSuffix(target))
-        _ = try ran("aviary() { :; }\n" + line.dropLast(target.count) + ">\(path)")
-        return try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n").map(
-            String.init)
+        try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        _ = try ran(
+            "aviary() { :; }\n" + line.replacing("/etc/systemd/system/\(name).d", with: path))
+        func lines(_ file: String) throws -> [String] {
+            try String(contentsOfFile: file, encoding: .utf8).split(separator: "\n").map(
+                String.init)
+        }
+        let (unit, file) = (
+            try lines(path + "/~aviary-takeover.conf"), path + "/aviary-takeover.env"
+        )
+        #expect(!unit.joined().contains("-D"))
+        guard unit.contains("EnvironmentFile=" + file) else { return unit }
+        let mode = try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions]
+        #expect(mode as? Int == 0o600)
+        return try unit + lines(file)
     }
 
     @Test func `the unit of the old server runs the new one`() throws {
@@ -88,7 +98,7 @@ func `a server is found by its command line`(line: String, file: String?) {
         #expect(unit.contains("ExecStart=/usr/local/bin/aviary server \"/my data/50%%.cfg\""))
         #expect(
             unit.contains(
-                "Environment=\"AVIARY_JVMFLAGS=-Dzookeeper.skipACL=yes -Djute.maxbuffer=4000000\""))
+                "AVIARY_JVMFLAGS=\"-Dzookeeper.skipACL=yes -Djute.maxbuffer=4000000\""))
         let stop = ["systemctl", "stop", "--job-mode=ignore-dependencies"]
         #expect(try ran(words.lines[3]) == stop + ["zookeeper.service"])
         #expect(
@@ -152,7 +162,7 @@ func `a server is found by its command line`(line: String, file: String?) {
         let words = ServerReplacement(at: 2181, by: .aviary)
         let unit = try unit("user=zk file=/zoo.cfg flags='-Da=1 -Db=2'\n" + words.lines[1])
         #expect(unit.contains("User=zk"))
-        #expect(unit.contains("Environment='AVIARY_JVMFLAGS=-Da=1 -Db=2'"))
+        #expect(unit.contains("AVIARY_JVMFLAGS='-Da=1 -Db=2'"))
         #expect(unit.contains { $0.hasPrefix("ExecStart=") && $0.hasSuffix(" server /zoo.cfg") })
         let back = try ran(ServerReplacement(at: 2181, by: .apache).lines[0])
         #expect(back.first == "rm" && back.suffix(3) == ["systemctl", "start", "zookeeper"])

@@ -31,6 +31,7 @@ service.port has no effect: set `service.ports.client`.
 {{- $v := .Values }}
 {{- $all := dict "restore-from" (($v.restore).from | default "" | trimSuffix "/") "restore-to" ($v.restore).to "own-password" $v.admin.existingSecret
   "backup" (ternary (print (include "aviary.fullname" .) "-backup") "" $v.backup.enabled)
+  "secret" (ternary (print (include "aviary.fullname" .) "-servers") "" (include "aviary.hasSecret" . | empty | not))
   "alias" (ternary "zookeeper" .Chart.Name (eq .Chart.Name "aviary"))
   "ignored" (include "aviary.ignored" . | trim | replace "\n" " ") }}
 {{- if hasKey $v "dnsCacheSeconds" }}{{ $_ := set $all "dns-cache-seconds" (toString $v.dnsCacheSeconds) }}{{ end }}
@@ -42,6 +43,11 @@ service.port has no effect: set `service.ports.client`.
 {{- range $key, $value := $all }}{{ if $value }}
 aviary/{{ $key }}: {{ quote $value }}
 {{- end }}{{ end }}
+{{- end }}
+
+{{/* Whether the servers have a secret. --reuse-values from an earlier chart brings no default. */}}
+{{- define "aviary.hasSecret" -}}
+{{- if ne (toString .Values.serverSecret) "false" }}true{{ end }}
 {{- end }}
 
 {{/* The applications that get a certificate from the pods' CA, as a JSON list. */}}

@@ -148,7 +148,14 @@ spec:
               - configMap: {name: {{ include "aviary.fullname" $ }}-ensemble, items: [{key: identity, path: identity}], optional: true}
         {{- end }}
         - {name: backup, persistentVolumeClaim: {claimName: {{ .existingClaim | default $name | quote }}}}
-        - {name: config, downwardAPI: {items: [{path: zoo.cfg, fieldRef: {fieldPath: "metadata.annotations['aviary/config']"}}]}}
+        - name: config
+          projected:
+            sources:
+              - downwardAPI: {items: [{path: zoo.cfg, fieldRef: {fieldPath: "metadata.annotations['aviary/config']"}}]}
+              {{- if include "aviary.hasSecret" $ }}
+              # It stays empty until a server's pod has this release.
+              - secret: {name: {{ include "aviary.fullname" $ }}-servers, items: [{key: secret, path: aviary.secret}], optional: true}
+              {{- end }}
         - {name: admin, secret: {secretName: {{ include "aviary.adminSecret" $ | quote }}, items: [{key: credential, path: credential}]}}
         {{- if $isAuto }}
         # The servers' pods issue and renew this certificate. The backup does not get the key of the CA.

@@ -18,6 +18,9 @@ rules:
   {{- if not .Values.admin.existingSecret }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
   {{- end }}
+  {{- if include "aviary.hasSecret" . }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-servers], verbs: [get, patch]}
+  {{- end }}
   {{- if .Values.tls.auto }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-ca], verbs: [get, patch]}
   {{- end }}

@@ -10,6 +10,14 @@ kind: Secret
 metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-operator") | nindent 2 }}
 type: Opaque
 {{- end }}
+{{- if include "aviary.hasSecret" . }}
+---
+# The first pod writes the secret here by which the servers know each other.
+apiVersion: v1
+kind: Secret
+metadata: {{- include "aviary.metadata" (dict "root" . "suffix" "-servers") | nindent 2 }}
+type: Opaque
+{{- end }}
 {{- if .Values.tls.auto }}
 ---
 # The first pod writes the CA here. It outlives the release, as the volumes and the certificates of applications do.

@@ -17,8 +17,8 @@ struct RenderCommand: ParsableCommand {
         abstract: "Write the files to run an ensemble with Docker Compose, Kubernetes or systemd.",
         discussion: """
             compose: a file for docker compose. kubernetes: manifests for kubectl. systemd: a unit \
-            for each server. The files work as they are, and you can edit them. They go to \
-            standard output, unless --out names a directory.
+            for each server, and a file with its secrets. The files work as they are, and you can \
+            edit them. They go to standard output, unless --out names a directory.
             """)
 
     @Argument(help: "compose, kubernetes or systemd.")
@@ -81,6 +81,9 @@ struct RenderCommand: ParsableCommand {
                 ?? (form == .kubernetes
                     ? "aviary:\(AviaryCommand.configuration.version)" : "aviary")
             options.binary = binary
+            if form == .systemd, let out, FileStatus(out) != nil {
+                options.secret = try SystemdUnits.secret(of: wanted, in: out) ?? options.secret
+            }
 
             let files =
                 switch form {

@@ -69,7 +69,7 @@ package enum LauncherFile {
     }
 
     /// Whether a text contains a value that only its owner should know.
-    static func holdsCredential(_ text: String) -> Bool {
+    package static func holdsCredential(_ text: String) -> Bool {
         let words = ["password", "passwd", "secret", "superdigest"]
         return text.split(separator: "\n").contains { line in
             let line = line.lowercased()

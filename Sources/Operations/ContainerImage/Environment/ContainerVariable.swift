@@ -68,7 +68,7 @@ struct ContainerVariable {
         ("AVIARY_LISTEN_FDS", .accepted), ("AVIARY_CREDENTIAL", .accepted),
         ("AVIARY_STATEFUL_SET", .place), ("AVIARY_POD_ADDRESS", .accepted),
         ("AVIARY_POD_SETTINGS", .accepted), ("AVIARY_SHARED_DIR", .accepted),
-        ("AVIARY_TEMPORARY_VOLUMES", .accepted),
+        ("AVIARY_TEMPORARY_VOLUMES", .accepted), ("AVIARY_SECRET", .place),
         ("AVIARY_POD_TLS", .place),
         ("AVIARY_POD_TLS_NAMES", .accepted),
         ("AVIARY_POD_TLS_SECONDS", .accepted),

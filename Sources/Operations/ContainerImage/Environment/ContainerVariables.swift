@@ -10,6 +10,9 @@ package struct ContainerVariables {
     /// The secret between the servers, in a volume that all containers of a compose file mount.
     package static let sharedSecret = "/shared/secret"
 
+    /// The variable with that secret itself.
+    package static let secretName = "AVIARY_SECRET"
+
     /// A variable and its value.
     package typealias Variable = (name: String, value: String)
 

@@ -160,6 +160,7 @@ struct ContainerServerPlanner {
         let settingsOfFile = PropertiesFile(text)
         var ignored = ContainerSettings()
         try ContainerLogins(&environment).refuse(with: path)
+        try ContainerSecret(&environment).refuse(with: path)
         environment.apply(to: &ignored)
         guard environment.problems.isEmpty else { throw ContainerProblems(environment.problems) }
         var (configuration, problems) = ServerConfiguration.parse(
@@ -234,7 +235,7 @@ struct ContainerServerPlanner {
         plan.variables = environment.serverVariables
         plan.log = environment.log
         (plan.obsolete, plan.outdatedList) = (obsolete, outdatedList)
-        plan.files = loginFile
+        plan.files = try loginFile + ContainerSecret(&environment).file(beside: path, configuration)
         // Anywhere else, a missing file is a missing mount, and each container would make its own secret.
         if configuration.secretFile == ContainerVariables.sharedSecret {
             plan.newSecret = configuration.secretFile

@@ -30,6 +30,11 @@ struct ClusterState: Equatable, Sendable {
     /// How long clients can get the former address of a pod; 0 if they use only the service.
     var dnsCacheSeconds: Double { self.set?.wishes["dns-cache-seconds"].flatMap(Double.init) ?? 30 }
 
+    /// The extra time in which a disconnected client can find another server.
+    ///
+    /// kazoo first tries the addresses from when it connected, each for up to a session timeout.
+    var searchMilliseconds: Int32 { dnsCacheSeconds > 0 ? 30_000 : 0 }
+
     /// Returns whether DNS may still give the former address of a pod.
     func mayBeStaleInDNS(_ id: ServerID, at now: Double) -> Bool {
         // The DNS server's own watch takes a moment too.

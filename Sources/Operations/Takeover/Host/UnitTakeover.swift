@@ -25,7 +25,7 @@ struct UnitTakeover {
     /// The file with the options of the server.
     ///
     /// Every user sees what `Environment=` sets, and each `EnvironmentFile=` of the unit overrides that.
-    private var optionsFile: String { "\(folder)/aviary-takeover.env" }
+    var optionsFile: String { "\(folder)/aviary-takeover.env" }
 
     /// The units that need this one.
     var dependants: DependentUnits { DependentUnits(unit: unit, host: host) }

@@ -108,20 +108,27 @@ extension LocalServer {
 
     /// Returns the process of this machine that listens at a port; nil if this user sees none.
     static func listener(at port: Int) -> RunningProcess? {
+        let sockets = listeningSockets.filter { $0.value == port }
+        let owner = ProcessTable.ids.first { ports(of: $0, among: sockets)?.isEmpty == false }
+        return owner.flatMap { RunningProcess(of: $0) }
+    }
+
+    /// Returns the ports of those sockets that a process has; nil if this user may not see them.
+    static func ports(of pid: Int32, among sockets: [String: Int]) -> Set<Int>? {
+        guard let names = try? POSIXFileSystem().list("/proc/\(pid)/fd") else { return nil }
+        return Set(
+            names.compactMap { sockets[Files.target(ofLink: "/proc/\(pid)/fd/\($0)") ?? ""] })
+    }
+
+    /// The ports of this machine's listening sockets, by the name that a link in /proc gives them.
+    static var listeningSockets: [String: Int] {
         // The columns are: number, address:port, peer, state, and as the tenth the inode.
-        var sockets: [String] = []
+        var sockets: [String: Int] = [:]
         for line in KernelFile.lines("/proc/net/tcp") + KernelFile.lines("/proc/net/tcp6") {
             let columns = line.split(separator: " ")
             guard columns.count > 9, columns[3] == "0A" else { continue }
-            if Int(columns[1].suffix(4), radix: 16) == port {
-                sockets.append("socket:[\(columns[9])]")
-            }
+            sockets["socket:[\(columns[9])]"] = Int(columns[1].suffix(4), radix: 16)
         }
-        let owner = ProcessTable.ids.first { pid in
-            ((try? POSIXFileSystem().list("/proc/\(pid)/fd")) ?? []).contains {
-                sockets.contains(Files.target(ofLink: "/proc/\(pid)/fd/\($0)") ?? "")
-            }
-        }
-        return owner.flatMap { RunningProcess(of: $0) }
+        return sockets
     }
 }

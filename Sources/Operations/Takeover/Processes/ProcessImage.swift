@@ -3,6 +3,7 @@
 
 internal import Configuration
 import Formats
+import ServerHosts
 internal import Storage
 import SystemCalls
 
@@ -21,6 +22,8 @@ struct ProcessImage: Equatable {
     var group: UInt32
     /// The limit of open files.
     var openFilesMax: Int?
+    /// The ports at which a server of Apache ZooKeeper listens; nil for other programs, and if unknown.
+    var ports: Set<Int>?
 
     /// Reads them; nil if the process has ended, or belongs to another user.
     init?(of pid: Int32) {
@@ -42,6 +45,9 @@ struct ProcessImage: Equatable {
         output = isFile ? Files.target(ofLink: "/proc/\(pid)/fd/1") : nil
         let limit = KernelFile.lines("/proc/\(pid)/limits").first { $0.hasPrefix("Max open files") }
         openFilesMax = limit?.split(separator: " ").dropFirst(3).first.flatMap { Int($0) }
+        if LocalServer.product(in: words) == .apache {
+            ports = LocalServer.ports(of: pid, among: LocalServer.listeningSockets)
+        }
     }
 
     /// Reads what every user may see of a process if the rest is hidden.

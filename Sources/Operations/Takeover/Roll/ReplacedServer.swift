@@ -150,13 +150,16 @@ struct ReplacedServer {
         if image.directory != "/" {
             lines.append("WorkingDirectory=-\(SystemdText.unquoted(image.directory))")
         }
-        lines += variables.map { "Environment=\(SystemdText.quoted($0))" }
         let command = words.enumerated().map { place, word in
             ShellWord.quoted(word) == word
                 ? word : (place == 0 ? SystemdText.quoted : SystemdText.argument)(word)
         }
         lines.append("ExecStart=\(command.joined(separator: " "))")
         lines.append("LimitNOFILE=\(max(image.openFilesMax ?? 0, 65536))")
-        return ServerUnit(service: lines.map { ShellWord.quoted($0) })
+        return ServerUnit(
+            service: lines.map { ShellWord.quoted($0) },
+            variables: variables.map {
+                ShellWord.quoted(String(SystemdText.fileLine($0).dropLast()))
+            })
     }
 }

@@ -132,10 +132,9 @@ struct ServerReplacement: Equatable {
                 + "\(name) starts the old server. Without that unit, Reference/TAKEOVER.md says what to type.",
             bound,
         ]
-        let unit = ServerUnit(service: [
-            "\"User=$user\"", "\"Environment='\(ServerEnvironment.keptName)=$flags'\"",
-            "\"ExecStart=$(command -v aviary) server $file\"",
-        ])
+        let unit = ServerUnit(
+            service: ["\"User=$user\"", "\"ExecStart=$(command -v aviary) server $file\""],
+            variables: ["\"\(ServerEnvironment.keptName)='$flags'\""])
         lines = [
             "user=zookeeper file=/etc/zookeeper/conf/zoo.cfg flags=''",
             "aviary --version && \(unit.command(changing: name))",
@@ -154,6 +153,8 @@ struct ServerReplacement: Equatable {
 struct ServerUnit {
     /// The lines about this server, each as a word of a shell.
     var service: [String] = []
+    /// The lines of its `EnvironmentFile=`, in the same form; every user can ask systemd for `Environment=`.
+    var variables: [String] = []
 
     private static let restarts = ["Restart=on-failure", "RestartSec=2", "LimitNICE=-4"]
 
@@ -163,15 +164,26 @@ struct ServerUnit {
     func command(writing name: String) -> String {
         let head = ["[Unit]", "After=network-online.target", "Wants=network-online.target"]
         let tail = ServerUnit.restarts + ["[Install]", "WantedBy=multi-user.target"]
-        let words = ServerUnit.quoted(head + ["[Service]"]) + service + ServerUnit.quoted(tail)
-        return "printf '%s\\n' \(words.joined(separator: " ")) >/etc/systemd/system/\(name)"
+        let (first, own) = keepingVariables(in: "/etc/systemd/system/\(name).env")
+        let words = ServerUnit.quoted(head + ["[Service]"]) + own + ServerUnit.quoted(tail)
+        return first + ServerUnit.command(printing: words, to: "/etc/systemd/system/\(name)")
+    }
+
+    /// Returns the command that writes the variables into a private file, and the lines of the service.
+    private func keepingVariables(in file: String) -> (command: String, service: [String]) {
+        guard !variables.isEmpty else { return ("", service) }
+        return (
+            "(umask 077 && \(ServerUnit.command(printing: variables, to: file))) && ",
+            service + ServerUnit.quoted(["EnvironmentFile=" + SystemdText.unquoted(file)])
+        )
     }
 
     /// Returns the command that lets the unit of the old server run Aviary.
     func command(changing name: String) -> String {
         let head = ServerUnit.quoted(["[Service]"] + UnitTakeover.resets)
+        let (first, own) = keepingVariables(in: UnitTakeover(unit: name).optionsFile)
         return ServerUnit.command(
-            head + service + ServerUnit.quoted(ServerUnit.restarts), into: name)
+            head + own + ServerUnit.quoted(ServerUnit.restarts), into: name, after: first)
     }
 
     /// Returns the command that lets another unit start no server with this zoo.cfg.
@@ -182,16 +194,24 @@ struct ServerUnit {
 
     /// Returns the command that removes the drop-ins of these units.
     static func command(restoring names: [String]) -> String {
-        "rm " + names.map { dropIn(of: $0) }.joined(separator: " ")
+        let options = quoted(names.map { UnitTakeover(unit: $0).optionsFile })
+        return "rm \(quoted(names.map(dropIn)).joined(separator: " ")) && "
+            + "rm -f \(options.joined(separator: " "))"
     }
 
     private static func dropIn(of name: String) -> String {
-        ShellWord.quoted("/etc/systemd/system/\(name).d/\(UnitTakeover.names[0])")
+        "/etc/systemd/system/\(name).d/\(UnitTakeover.names[0])"
     }
 
-    private static func command(_ words: [String], into name: String) -> String {
-        "mkdir -p \(ShellWord.quoted("/etc/systemd/system/\(name).d")) && "
-            + "printf '%s\\n' \(words.joined(separator: " ")) >\(dropIn(of: name))"
+    private static func command(_ words: [String], into name: String, after first: String = "")
+        -> String
+    {
+        "mkdir -p \(ShellWord.quoted("/etc/systemd/system/\(name).d")) && \(first)"
+            + command(printing: words, to: dropIn(of: name))
+    }
+
+    private static func command(printing words: [String], to file: String) -> String {
+        "printf '%s\\n' \(words.joined(separator: " ")) >\(ShellWord.quoted(file))"
     }
 
     /// Returns the units that a unit of an earlier release has replaced.

@@ -69,7 +69,24 @@ extension ProcessImage {
     var serverOptions: [String] {
         let isOurs = LocalServer.product(in: words) == .aviary
         let all = isOurs ? sourced(beside: words[2]).javaFlags : optionsOfJava.words
-        return JavaOptions.effective(all).filter { $0.hasPrefix("-D") && !JavaOptions.isOfLog($0) }
+        let closing = lacksAdminServer(all) ? ["-Dzookeeper.admin.enableServer=false"] : []
+        return JavaOptions.effective(all + closing).filter {
+            $0.hasPrefix("-D") && !JavaOptions.isOfLog($0)
+        }
+    }
+
+    /// Whether Aviary would open an admin port with these options, although this server has none.
+    ///
+    /// Apache ZooKeeper 3.10 has another default, and earlier releases need Jetty on their class path.
+    private func lacksAdminServer(_ options: [String]) -> Bool {
+        // A server without any port still reads its data.
+        guard let ports, !ports.isEmpty, let file = LocalServer.configuration(in: words),
+            let text = text(of: file)
+        else { return false }
+        let environment = ServerEnvironment(javaFlags: JavaWords.variable(of: options))
+        let admin = ServerConfiguration.parse(text, file: file, environment: environment)
+            .configuration.admin
+        return admin.isEnabled && admin.port != 0 && !ports.contains(Int(admin.port))
     }
 
     /// The variable that gives a server of Aviary the same properties; nil if there are none.

@@ -6,6 +6,8 @@ struct ReplicaSecret {
     var state = SecretState()
     /// When every session that had a former password has reconnected or expired.
     var formerPasswordsEnd: Int64?
+    /// The extra time that a disconnected client may need to find a server.
+    var searchMilliseconds: Int32 = 0
     var warnings: [StandingWarning] = []
 }
 
@@ -18,10 +20,14 @@ extension Replica {
         let old = exchange(&secret.state, with: new)
         if old.report != new.report { awaitNewPasswords() }
         guard old.used != new.used else { return }
+        if secret.searchMilliseconds > 0 { prolongSessions(by: secret.searchMilliseconds, now) }
         let connected = clients.sorted.filter { $0.state == .established }
         for connection in connected { close(connection) }
         if !connected.isEmpty { settle() }
     }
+
+    /// Sets the extra time that clients get when a new secret disconnects them.
+    package func allowSearch(milliseconds: Int32) { secret.searchMilliseconds = milliseconds }
 
     /// Gives the clients time to reconnect; it begins anew with each role, as the timeouts of sessions do.
     func awaitNewPasswords() {
@@ -33,7 +39,8 @@ extension Replica {
     }
 
     package func haveFormerPasswordsExpired(_ now: Moment) -> Bool {
-        secret.formerPasswordsEnd.map { $0 <= now.monotonicMilliseconds } ?? false
+        guard let end = secret.formerPasswordsEnd else { return false }
+        return end + Int64(secret.searchMilliseconds) <= now.monotonicMilliseconds
     }
 
     /// Takes the reasons why the server does not have the secret in its file, and logs new ones.

@@ -140,16 +140,20 @@ extension Replica {
 }
 
 extension Replica {
-    /// Gives the clients of a learner that is about to stop more time to reach another server, once.
+    /// Gives the clients that this server is about to disconnect more time to reach a server, once.
     ///
     /// A later expiry never makes a second holder of a lock.
     package func prolongSessions(by milliseconds: Int32, _ now: Moment) {
         self.now = now
         for connection in clients.sorted
         where connection.state == .established && !connection.isLocal {
-            peer?.touch(
-                connection.session,
-                timeout: Int32(clamping: Int(connection.timeout) + Int(milliseconds)))
+            let timeout = Int32(clamping: Int(connection.timeout) + Int(milliseconds))
+            if isPrimary {
+                _ = sessions.tracker.touch(
+                    connection.session, timeout: timeout, now: now.monotonicMilliseconds)
+            } else {
+                peer?.touch(connection.session, timeout: timeout)
+            }
         }
         peer?.reportTouches()
         settle()

@@ -72,6 +72,11 @@ package final class ServerControl: Sendable {
         ask { host in host.tell { $0.prolongSessions(by: milliseconds, $1) } }
     }
 
+    /// Sets the extra time that clients get when a new secret disconnects them.
+    package func allowSearch(milliseconds: Int32) {
+        ask { $0.replica.allowSearch(milliseconds: milliseconds) }
+    }
+
     /// Replaces the warnings that the server shows for its pod.
     package func warn(_ texts: [String]) { ask { $0.replica.examined(pod: texts) } }
 
