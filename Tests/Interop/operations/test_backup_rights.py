@@ -104,9 +104,10 @@ def backup_pod(aviary: Launcher, store: Store, remote: str, edit: Callable[[str]
     container, root = pod["spec"]["containers"][0], aviary.folder / "pod"
     shutil.rmtree(root, ignore_errors=True)
     files = {"config/zoo.cfg": pod["metadata"]["annotations"]["aviary/config"], "rclone/rclone.conf": store.config.read_text(),
-             "admin/credential": (aviary.folder / "home/local/operator").read_text(), "record/identity": "first"}
+             "admin/credential": (aviary.folder / "home/local/operator").read_text(), "record/identity": "first",
+             "config/aviary.secret": (aviary.folder / "home/local/secret/servers").read_text()}
     for name, text in files.items():
-        (root / "run/aviary" / name).parent.mkdir(parents=True)
+        (root / "run/aviary" / name).parent.mkdir(parents=True, exist_ok=True)
         (root / "run/aviary" / name).write_text(text)
     (root / "run/aviary/tools").symlink_to(aviary.folder / "bin")
 
