@@ -5,7 +5,7 @@ import pathlib
 
 import pytest
 
-from harness.chart import CHART
+from harness.chart import template
 from harness.cluster import Namespace
 from harness.manifests import render
 from harness.waiting import eventually
@@ -46,7 +46,10 @@ def test_the_secret_is_replaced_and_turned_off_without_a_restart(cluster: Namesp
     reaches_the_backup("/first")
     assert "quorum-ports-open" not in findings()
 
-    cluster.run("helm", "-n", cluster.namespace, "upgrade", "zk", CHART, "--reuse-values", "--force-replace", "--server-side=false")
+    # So does Argo CD with Replace=true.
+    [rendered] = [each for each in template(values | {"namespaceOverride": cluster.namespace}) if each["metadata"]["name"].endswith("-servers")]
+    rendered["metadata"]["annotations"] = {"meta.helm.sh/release-name": "zk", "meta.helm.sh/release-namespace": cluster.namespace}
+    cluster.kubectl("replace", "-f", "-", text=json.dumps(rendered))
     assert eventually(lambda: stored(cluster), 60, "the Secret's content", 1) == first
 
     patch({"secret": base64.b64encode(b"short").decode()})
