@@ -24,7 +24,8 @@ def texts(count: int) -> list[str]:
 @pytest.mark.machine
 def test_systemd_reads_the_folders_of_a_spec_as_they_are(machine: Any, tmp_path: pathlib.Path) -> None:
     programs, folders = tmp_path / "programs", [f"/srv/{number}{text}" for number, text in enumerate(texts(24))]
-    servers = [{"id": number + 1, "dataDir": folder, "config": {"ssl.keyStore.password": "hidden" + folder.replace("\\", "")}}
+    # A variable has a value of zoo.cfg, in which backslashes and all but ASCII are escaped.
+    servers = [{"id": number + 1, "dataDir": folder, "config": {"ssl.keyStore.password": "hidden" + re.sub(r"[^ -~]|\\", "", folder)}}
                for number, folder in enumerate(folders)]
     (tmp_path / "texts.yaml").write_text(json.dumps({"servers": servers}, ensure_ascii=False))
     # In place of the server, a script writes into the folder that the unit names.
