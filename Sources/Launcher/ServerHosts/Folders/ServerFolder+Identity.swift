@@ -17,6 +17,7 @@ extension ServerFolder {
     /// elections until it has the data again. Apache ZooKeeper uses the same file.
     package func permitBeginning(in fileSystem: any FileSystem) throws(StorageError) {
         let directory = server.dataLogDir ?? dataDirectory
+        try makeEnsembleFolder(in: fileSystem)
         try fileSystem.makeDirectory(directory)
         try AtomicFile.write([], to: directory + "/initialize", in: fileSystem)
     }

@@ -92,7 +92,7 @@ package struct ServerFolder: Sendable {
     /// because the committed configuration is the truth about the members. Do not call this while
     /// the server runs, because a running server writes zoo.cfg too.
     package func write(in fileSystem: any FileSystem) throws(StorageError) {
-        if hasOwner { try LauncherFile.makeDirectory(ensemblePath, in: fileSystem) }
+        try makeEnsembleFolder(in: fileSystem)
         try fileSystem.makeDirectory(path)
         try fileSystem.makeDirectory(dataDirectory)
         if let logs = server.dataLogDir { try fileSystem.makeDirectory(logs) }
@@ -110,13 +110,18 @@ package struct ServerFolder: Sendable {
         try writeConfiguration(membersIn: own ?? configurationPath + ".dynamic", in: fileSystem)
     }
 
+    /// Makes the private folder of the ensemble; as the parent of another new folder, it would be open.
+    func makeEnsembleFolder(in fileSystem: any FileSystem) throws(StorageError) {
+        if hasOwner { try LauncherFile.makeDirectory(ensemblePath, in: fileSystem) }
+    }
+
     /// Writes the files of a joining server: the existing members, and itself as an observer.
     ///
     /// As observers, two joining servers can never form a quorum of their own.
     package func write(toJoin committed: Membership, in fileSystem: any FileSystem)
         throws(StorageError)
     {
-        if hasOwner { try LauncherFile.makeDirectory(ensemblePath, in: fileSystem) }
+        try makeEnsembleFolder(in: fileSystem)
         try fileSystem.makeDirectory(path)
         try AtomicFile.write([], to: joiningPath, in: fileSystem)
         try readmit(in: fileSystem)
