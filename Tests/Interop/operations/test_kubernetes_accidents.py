@@ -120,8 +120,8 @@ def test_pods_tell_of_ignored_values_and_a_refusing_api_server(cluster: Namespac
     cluster.helm({"restore": {"from": "/late"}})
     cluster.event("restore.from has no effect")
     cluster.kubectl("delete", "rolebinding", cluster.name)
-    eventually(lambda: "forbidden" in cluster.aviary(0, "doctor", check=False), 180, "the warning", 5)
-    assert "do not scale down" in cluster.kubectl("logs", cluster.pod(0))
+    eventually(lambda: "do not scale down" in cluster.aviary(0, "doctor", check=False), 180, "the warning", 5)
+    assert any("do not scale down" in line and "forbidden" in line for line in cluster.kubectl("logs", cluster.pod(0)).splitlines())
     cluster.helm({})
     eventually(lambda: "forbidden" not in cluster.aviary(0, "doctor", check=False), 60, "the end of the warning", 2)
 
