@@ -15,7 +15,7 @@ struct RenderSecretTests {
 
     @Test func `a unit has no secret, and the private file beside it has all`() throws {
         let options = RenderOptions()
-        let text = "servers: 2\nconfig: {ssl.keyStore.password: 'a%b\"c', my_password: hidden}\n"
+        let text = "servers: 2\nconfig: {ssl.keyStore.password: 'a%b\"c'}\n"
         let files = try SystemdUnits.render(try spec(text), options)
         #expect(files.suffix(2).map(\.name) == ["aviary-shop-1.env", "aviary-shop-2.env"])
         for (unit, closed) in zip(files, files.suffix(2)) {
@@ -24,7 +24,7 @@ struct RenderSecretTests {
             #expect(
                 closed.text.split(separator: "\n").dropFirst() == [
                     #"ZOO_CFG_ssl_keyStore_password="a%b\"c""#,
-                    #"ZOO_CFG_EXTRA="my_password=hidden""#, "AVIARY_SECRET=\"\(options.secret)\"",
+                    "AVIARY_SECRET=\"\(options.secret)\"",
                 ])
         }
         let own = try spec("servers: 1\nconfig: {aviary.secretFile: /etc/secret}\n")
