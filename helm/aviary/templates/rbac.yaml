@@ -15,11 +15,11 @@ rules:
   {{- if include "aviary.isLive" . }}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-settings], verbs: [watch]}
   {{- end }}
-  {{- if not .Values.admin.existingSecret }}
-  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-operator], verbs: [get, patch]}
-  {{- end }}
-  {{- if include "aviary.hasSecret" . }}
-  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-servers], verbs: [get, patch]}
+  {{- $operator := ternary (print $name "-operator") "" (empty .Values.admin.existingSecret) }}
+  {{- $servers := ternary "" (print $name "-servers") (empty (include "aviary.hasSecret" .)) }}
+  {{- /* A rule without names would cover every Secret of the namespace. */}}
+  {{- with compact (list $operator $servers) }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson . }}, verbs: [get, patch]}
   {{- end }}
   {{- if .Values.tls.auto }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-ca], verbs: [get, patch]}
