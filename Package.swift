@@ -127,12 +127,15 @@ let package = Package(
             ["AviaryJute", "AviaryMutants", "AviaryRecords", "CChecksum", "CZlib"]),
         // Elections and the order of transactions, as state machines without I/O
         module("Server/Quorum", ["AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration"]),
+        // Passwords that only the server at the other end of a connection can read
+        module("Server/PasswordSealing", ["Crypto"]),
         // All decisions of a server
         module(
             "Server/ServerCore",
             [
                 "AviaryDigestMD5", "AviaryJute", "AviaryMutants", "AviaryRecords", "Configuration",
-                "Crypto", "DequeModule", "Formats", "HeapModule", "Quorum", "Storage", "Tree",
+                "Crypto", "DequeModule", "Formats", "HeapModule", "PasswordSealing", "Quorum",
+                "Storage", "Tree",
             ]),
         // Keys, certificates and TLS, for servers and clients
         module(
@@ -153,8 +156,8 @@ let package = Package(
             "Server/ServerProbes",
             [
                 "AviaryClient", "AviaryJute", "AviaryRecords", "Certificates", "ClientLogins",
-                "Configuration", "Formats", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Storage",
-                "SystemCalls",
+                "Configuration", "Formats", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL",
+                "PasswordSealing", "Storage", "SystemCalls",
             ]),
         // What the files of a server tell: transactions, snapshots, and the history of a znode
         module(
@@ -172,7 +175,7 @@ let package = Package(
                 "Configuration",
                 "ConsolePage", "Crypto", "DataHistory", "Formats", "Messages",
                 "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS",
-                "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
+                "PasswordSealing", "Quorum", "ServerCore", "ServerProbes", "Storage", "SystemCalls",
             ]),
         // What is left of an ensemble that has lost a majority of its disks
         module(
@@ -417,7 +420,7 @@ let package = Package(
             "Server/ServerCoreTests",
             [
                 "AviaryDigestMD5", "AviaryJute", "AviaryRecords", "Configuration", "Formats",
-                "Quorum", "ServerCore", "Simulation", "Storage", "Tree",
+                "PasswordSealing", "Quorum", "ServerCore", "Simulation", "Storage", "Tree",
             ]),
         tests(
             "Server/ServerDriverTests",

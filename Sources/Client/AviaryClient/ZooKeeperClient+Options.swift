@@ -23,6 +23,8 @@ extension ZooKeeperClient {
         public var tls: TLS?
         /// A `user:password` of the scheme `digest`, which goes before the first request.
         package var password: String?
+        /// Protects `password` and those of `addAuth`; nil sends them to every server as they are.
+        package var passwordGuard: PasswordGuard?
         /// A shorter time for each of the first half of the servers, until there is a session.
         package var earlyAttempt: Duration?
         /// The user as whom the client logs in with SASL; nil for no login.

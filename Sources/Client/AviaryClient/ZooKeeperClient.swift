@@ -89,6 +89,7 @@ public final class ZooKeeperClient: Sendable {
                 timeout: options.timeout, isReadOnlyAllowed: options.allowsReadOnly,
                 login: options.login, earlyAttempt: options.earlyAttempt?.wholeMilliseconds,
                 seed: UInt64.random(in: 0...UInt64.max)))
+        machine.passwordGuard = options.passwordGuard
         if let password = options.password {
             let packet = AuthPacket(scheme: "digest", auth: Array(password.utf8))
             machine.credentials.append(.init(packet: packet, waiter: nil))

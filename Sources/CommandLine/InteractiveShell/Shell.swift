@@ -69,6 +69,13 @@ package enum Shell {
         client.tls = settings.tls
         client.earlyAttempt = earlyAttempt
         client.login = settings.login
+        var security = security
+        // The command `connect` can name another ensemble.
+        if security.password != nil, let isOwn = security.isOwn,
+            !servers.servers.contains(where: isOwn)
+        {
+            security.password = nil
+        }
         security.complete(&client)
         do throws(ZooKeeperError) {
             return try ZooKeeperClient(servers, options: client, onEvent: onEvent)

@@ -213,7 +213,8 @@ extension EnsembleImport {
     ) async -> Result<LiveServer, ZooKeeperError> {
         let client: ZooKeeperClient
         do {
-            client = try ClientSecurity.ofEnvironment.client(ConnectString(servers: [address]))
+            client = try ClientSecurity.ofEnvironment.client(
+                ConnectString(servers: [address]), addsPassword: authentication != nil)
         } catch {
             return .failure(error)
         }

@@ -1,8 +1,11 @@
 package import AviaryClient
+import AviaryJute
+import AviaryRecords
 import Certificates
 import ClientLogins
 package import Configuration
 package import NIOSSL
+import PasswordSealing
 package import Storage
 import Synchronization
 import SystemCalls
@@ -22,6 +25,8 @@ package struct ClientSecurity: Sendable {
     package var login: ZooKeeperClient.Login?
     /// A `user:password` of the scheme `digest` for each session.
     package var password: String?
+    /// Whether one of the ensemble's own servers listens at an address; nil if nothing can tell.
+    package var isOwn: (@Sendable (ServerAddress) -> Bool)?
     /// Returns the host names of servers that are dialed by IP address, for their certificates.
     package var serverNames: @Sendable () -> [String: String] = { [:] }
 
@@ -81,9 +86,22 @@ package struct ClientSecurity: Sendable {
     package func configuration() throws -> TLSConfiguration? { try tls?() }
 
     /// Adds these settings to the options of a client, where those have none.
-    package func complete(_ options: inout ZooKeeperClient.Options) {
+    ///
+    /// `addsPassword` says that the caller will give the session a password with `addAuth`.
+    package func complete(_ options: inout ZooKeeperClient.Options, addsPassword: Bool = false) {
         options.login = options.login ?? login
         if options.login == nil, options.tls == nil { options.password = password }
+        if addsPassword || options.password != nil {
+            // With TLS of the user's choice, the certificate proves the server, at another port.
+            options.passwordGuard = PasswordGuard(
+                isTrusted: options.tls == nil ? isOwn : nil,
+                question: AuthPacket(scheme: "ip", auth: PasswordKey.question)
+            ) {
+                AuthPacket(
+                    scheme: ByteString(PasswordKey.scheme),
+                    auth: PasswordKey.seal($0, for: $1) ?? [])
+            }
+        }
         guard options.tls == nil, let tls else { return }
         options.tls = ZooKeeperClient.TLS(source: { [serverNames] in
             try tls().map { ZooKeeperClient.TLS($0, serverNames: serverNames()) }
@@ -92,11 +110,11 @@ package struct ClientSecurity: Sendable {
 
     /// Creates a client that starts to connect at once; the `timeout` is in milliseconds.
     package func client(
-        _ addresses: ConnectString, timeout: Int32 = 6000
+        _ addresses: ConnectString, timeout: Int32 = 6000, addsPassword: Bool = false
     ) throws(ZooKeeperError) -> ZooKeeperClient {
         var options = ZooKeeperClient.Options()
         options.sessionTimeout = .milliseconds(timeout)
-        complete(&options)
+        complete(&options, addsPassword: addsPassword)
         return try ZooKeeperClient(addresses, options: options)
     }
 }

@@ -1,5 +1,7 @@
+import AviaryRecords
 package import NIOCore
 package import NIOHTTP1
+import PasswordSealing
 
 /// Sends one HTTP request and collects its response.
 ///
@@ -19,6 +21,8 @@ package struct HTTPFetch: Sendable {
     /// The path with the query, already encoded.
     package var path: String
     package var headers = HTTPHeaders()
+    /// The header `Authorization` for an admin port, which gets it sealed if it has a key for that.
+    package var authorization: String?
     package var body = ByteBuffer()
     /// The most bytes of the response, with its headers.
     ///
@@ -46,8 +50,33 @@ package struct HTTPFetch: Sendable {
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(ResponseBound(sizeMax: sizeMax))
             try pipeline.addHTTPClientHandlers()
-            try pipeline.addHandler(ResponseCollector(head, body, response, receive))
+            guard let authorization else {
+                return try pipeline.addHandler(ResponseCollector(head, body, response, receive))
+            }
+            var question = HTTPFetch(dial, path: PasswordKey.path).head
+            question.headers.remove(name: "Connection")
+            let collector = ResponseCollector(question, ByteBuffer(), response, receive)
+            collector.next = { answer in
+                var head = head
+                head.headers.add(
+                    name: "Authorization", value: try Self.sealed(authorization, after: answer))
+                return (head, body)
+            }
+            try pipeline.addHandler(collector)
         }
+    }
+
+    /// Returns the header for a server with this answer to the question for its key.
+    private static func sealed(_ header: String, after answer: Response) throws -> String {
+        // Apache ZooKeeper and earlier releases do not know the path.
+        if answer.status == 404 { return header }
+        guard answer.status == 200, let key = Base64.decode(answer.text),
+            let sealed = PasswordKey.seal(Array(header.utf8), for: key)
+        else {
+            throw ProbeFailure(
+                .foreign, "its admin port gives no key for the password (status \(answer.status))")
+        }
+        return PasswordKey.scheme + " " + String(decoding: Base64.encode(sealed), as: UTF8.self)
     }
 
     private var head: HTTPRequestHead {
@@ -92,7 +121,12 @@ private final class ResponseCollector: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
 
-    private let request: (head: HTTPRequestHead, body: ByteBuffer)
+    typealias Request = (head: HTTPRequestHead, body: ByteBuffer)
+
+    /// Makes a second request from the first response; then only the second response counts.
+    var next: ((HTTPFetch.Response) throws -> Request)?
+
+    private let request: Request
     private let response: EventLoopPromise<HTTPFetch.Response>
     private let receive: (@Sendable ([UInt8]) -> Void)?
     private var collected = HTTPFetch.Response()
@@ -108,7 +142,9 @@ private final class ResponseCollector: ChannelInboundHandler {
     }
 
     /// The connection is open when this handler is added.
-    func handlerAdded(context: ChannelHandlerContext) {
+    func handlerAdded(context: ChannelHandlerContext) { send(request, context) }
+
+    private func send(_ request: Request, _ context: ChannelHandlerContext) {
         context.write(wrapOutboundOut(.head(request.head)), promise: nil)
         if request.body.readableBytes > 0 {
             context.write(wrapOutboundOut(.body(.byteBuffer(request.body))), promise: nil)
@@ -121,10 +157,14 @@ private final class ResponseCollector: ChannelInboundHandler {
         case .head(let head):
             collected.status = Int(head.status.code)
             collected.headers = head.headers
-        case .body(let part) where receive != nil && collected.status == 200:
+        case .body(let part) where receive != nil && next == nil && collected.status == 200:
             receive?(Array(part.readableBytesView))
         case .body(var part): collected.body.writeBuffer(&part)
-        case .end: response.succeed(collected)
+        case .end:
+            guard let next = next.take() else { return response.succeed(collected) }
+            do { send(try next(exchange(&collected, with: .init())), context) } catch {
+                response.fail(error)
+            }
         }
     }
 

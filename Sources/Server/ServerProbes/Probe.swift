@@ -32,7 +32,7 @@ package enum Probe {
     ) -> [[Result<HTTPFetch.Response, ProbeFailure>]] {
         each(paths, places, milliseconds) { path, dial in
             var fetch = HTTPFetch(dial, path: path)
-            if let authentication { fetch.headers = ["Authorization": "digest \(authentication)"] }
+            fetch.authorization = authentication.map { "digest \($0)" }
             // At a loopback address, a server refuses names that it does not know as its own.
             if dial.addresses?.compactMap(\.ipAddress).contains(where: HostName.isLoopback) == true
             {

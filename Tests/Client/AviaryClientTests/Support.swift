@@ -39,6 +39,9 @@ struct Transcript {
     mutating func stepped(_ step: KerberosStep) {
         note(machine.kerberosStepped(step, attempt, now: now))
     }
+    mutating func checked(isTrusted: Bool) {
+        note(machine.checked(isTrusted: isTrusted, attempt, now: now))
+    }
     mutating func lost() { note(machine.connectionLost(attempt, now: now)) }
     mutating func foundQuorum(at server: String) {
         let address = ServerAddress(host: server, port: 2181)
@@ -116,6 +119,7 @@ struct Transcript {
         case .dial(let address, _): "dial \(address.host)"
         case .lookUp(let service): "look up \(service)"
         case .ask(let address, _): "ask \(address.host)"
+        case .check(let address, _): "is \(address.host) trusted"
         case .send(let frame): "send \(describe(frame))"
         case .kerberos(let token, _): token.map { "check \($0)" } ?? "get ticket"
         case .hangUp: "hang up"

@@ -261,6 +261,6 @@ struct ConsoleSecretTests {
         #expect(answer.fetch(at: place, for: request, PartSettings()) == nil)
         answer.isPortProven = true
         let fetch = try #require(answer.fetch(at: place, for: request, PartSettings()))
-        #expect(fetch.headers["Authorization"] == ["digest a:b"])
+        #expect(fetch.authorization == "digest a:b")
     }
 }

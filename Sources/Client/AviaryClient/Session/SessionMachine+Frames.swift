@@ -52,9 +52,13 @@ extension SessionMachine {
     mutating func sendCredential(
         at place: Int, now: Int64, _ effects: inout [SessionEffect]
     ) {
-        var writer = JuteWriter()
-        credentials[place].packet.write(to: &writer)
         authInFlight.append(place)
+        sendAuth(guarded(credentials[place].packet), now: now, &effects)
+    }
+
+    mutating func sendAuth(_ packet: AuthPacket, now: Int64, _ effects: inout [SessionEffect]) {
+        var writer = JuteWriter()
+        packet.write(to: &writer)
         effects.append(.send(Self.frame(.auth, .auth, writer.copyBytes())))
         lastSent = now
     }
@@ -71,7 +75,7 @@ extension SessionMachine {
         do throws(JuteError) {
             switch phase {
             case .handshaking: try receivedConnectResponse(frame, now: now, &effects)
-            case .loggingIn: try receivedLoginReply(frame, now: now, &effects)
+            case .loggingIn: try receivedEarlyFrame(frame, now: now, &effects)
             case .serving: try receivedReply(frame, now: now, &effects)
             case .idle, .resting, .dialing, .ended: break
             }
@@ -89,6 +93,13 @@ extension SessionMachine {
         var reader = JuteReader(bytes)
         let response = try ConnectResponse(from: &reader)
         guard response.timeout > 0 else { return end(.expired, &effects) }
+        check(response, now: now, &effects)
+    }
+
+    /// Takes the session that a server has granted.
+    mutating func accept(
+        _ response: ConnectResponse, now: Int64, _ effects: inout [SessionEffect]
+    ) {
         isReadOnly = response.readOnly ?? false
         // A session that a read-only server creates exists only on that server. The client keeps
         // the id and the password of its previous session, and returns with them.
@@ -97,6 +108,10 @@ extension SessionMachine {
             password = response.password ?? []
         }
         timeout = Int64(response.timeout)
+        askForKey(now: now, &effects)
+    }
+
+    mutating func logIn(now: Int64, _ effects: inout [SessionEffect]) {
         if settings.login != nil { return beginLogin(now: now, &effects) }
         serve(now: now, &effects)
     }

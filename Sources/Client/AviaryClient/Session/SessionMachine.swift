@@ -10,7 +10,8 @@ internal import DequeModule
 /// The machine does no I/O. Its caller passes the time as monotonic milliseconds, and performs the
 /// returned effects in their order. `SessionMachine+Dialing.swift` contains the connection to a
 /// server, `SessionMachine+Service.swift` the list of servers in DNS, `SessionMachine+Login.swift` the
-/// login, `SessionMachine+Frames.swift` the frames, `SessionMachine+Search.swift` the way back from a
+/// login, `SessionMachine+Guard.swift` the protection of passwords,
+/// `SessionMachine+Frames.swift` the frames, `SessionMachine+Search.swift` the way back from a
 /// read-only server, and `SessionMachine+Withdrawal.swift` the end of requests and watches that the
 /// caller gives up.
 package struct SessionMachine: Sendable {
@@ -125,6 +126,8 @@ package struct SessionMachine: Sendable {
     var waiting: Deque<SessionRequest> = []
     var inFlight: Deque<InFlight> = []
     var credentials: [Credential] = []
+    var passwordGuard: PasswordGuard?
+    var guardStep = GuardStep.done(key: nil)
     /// The indices in `credentials` of the auth packets without a reply on this connection.
     var authInFlight: Deque<Int> = []
     /// The xid of the last step of the login, and the client's answer to the server's challenge.

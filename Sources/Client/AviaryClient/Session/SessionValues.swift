@@ -133,6 +133,8 @@ package enum SessionEffect: Equatable, Sendable {
     case lookUp(String)
     /// Ask a server whether it has a quorum, and report `foundQuorum` for this attempt if it has.
     case ask(ServerAddress, AttemptID)
+    /// Find out whether the server is trusted, and report `checked` for this attempt.
+    case check(ServerAddress, AttemptID)
     /// Answer the server's Kerberos token, or make the first one for nil, and report
     /// `kerberosStepped` for this attempt.
     case kerberos([UInt8]?, AttemptID)

@@ -209,6 +209,7 @@ final class SessionDriver: @unchecked Sendable {
             case .dial(let address, let attempt): dial(address, attempt)
             case .lookUp(let service): lookUp(service)
             case .ask(let address, let attempt): ask(address, attempt)
+            case .check(let address, let attempt): check(address, attempt)
             case .kerberos(let token, let attempt): stepKerberos(token, attempt)
             case .send(let frame):
                 guard let channel else { continue }
@@ -260,6 +261,21 @@ final class SessionDriver: @unchecked Sendable {
                 if machine.server == nil { failure = answer?.problem }
                 let effects = machine.foundServers(answer?.servers ?? [], now: now)
                 // Callers whose requests fail now read the reason from the status.
+                report()
+                perform(effects)
+            }
+    }
+
+    /// Asks the guard about a server, on a thread that may block.
+    private func check(_ address: ServerAddress, _ attempt: AttemptID) {
+        let isTrusted = machine.passwordGuard?.isTrusted
+        NIOThreadPool.singleton.runIfActive(eventLoop: loop) { isTrusted?(address) ?? true }
+            .whenComplete { [self] result in
+                let isTrusted = (try? result.get()) ?? false
+                if !isTrusted, attempt == machine.attempt {
+                    failure = "another program or ensemble serves at \(address)"
+                }
+                let effects = machine.checked(isTrusted: isTrusted, attempt, now: now)
                 report()
                 perform(effects)
             }

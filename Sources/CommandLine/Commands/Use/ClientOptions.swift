@@ -30,7 +30,7 @@ struct ClientOptions: ParsableArguments, SessionSource {
 
     func settings() throws -> ZooKeeperClient.Options {
         var options = try settings(warn: Program.note)
-        try target().security.complete(&options)
+        try target().security.complete(&options, addsPassword: credential != nil)
         // The user has chosen whose rights the command has.
         if credential != nil { options.password = nil }
         return options

@@ -1,8 +1,6 @@
 // Sessions with the right ensemble: another one may have taken over its ports.
 //
-// A server accepts a session only if its own ensemble has granted it. So the launcher checks each
-// new session once: the server that granted it must belong to the ensemble. If the client later
-// connects to another ensemble, that ensemble ends the session and executes none of its requests.
+// So the client checks the server of each connection, before it sends a password or a request.
 
 package import AviaryClient
 package import ServerProbes
@@ -22,17 +20,7 @@ package final class VerifiedSession {
     {
         let client = try await begun()
         guard !isKnown else { return client }
-        if let folder = access.folder {
-            try await client.waitUntilConnected(patience: timeout)
-            let server = client.current.server
-            guard let server, try addresses(of: folder).isOwn(server),
-                client.current.server == server
-            else {
-                await close()
-                throw ZooKeeperError(.connectionLoss, "another ensemble serves at this address")
-            }
-        }
-        // Any local user can open the port of a stopped server, so the password comes after the check.
+        if access.folder != nil { try await client.waitUntilConnected(patience: timeout) }
         if let credential = access.credential {
             try await client.addAuth(scheme: "digest", auth: Array(credential.authentication.utf8))
         }
@@ -54,7 +42,7 @@ package final class VerifiedSession {
             chosen.servers = try addresses(of: folder).withoutForeign(chosen.servers)
         }
         guard !chosen.servers.isEmpty else { throw ZooKeeperError(.connectionLoss) }
-        let client = try access.security.client(chosen)
+        let client = try access.security.client(chosen, addsPassword: true)
         self.client = client
         return client
     }

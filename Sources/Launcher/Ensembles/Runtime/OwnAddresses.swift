@@ -12,8 +12,10 @@ struct OwnAddresses {
     private let servers: [AskedServer]
 
     /// Reads the servers of the record, and those of a change in progress.
-    init(_ state: EnsembleState) {
-        self.init(state.specs.flatMap { ServerFolder.all(of: $0, in: state.folder.path) })
+    init(_ state: EnsembleState) { self.init(Self.folders(of: state)) }
+
+    private static func folders(of state: EnsembleState) -> [ServerFolder] {
+        state.specs.flatMap { ServerFolder.all(of: $0, in: state.folder.path) }
     }
 
     init(_ folders: [ServerFolder]) {
@@ -26,10 +28,15 @@ struct OwnAddresses {
     }
 
     /// Whether one of the ensemble's own servers listens at this address.
-    func isOwn(_ address: ServerAddress) -> Bool {
-        let answer = ProbeAddress.ask(
-            "conf", [place(of: address)])
-        return isOwn(answer[0], at: address)
+    ///
+    /// Only the host of that address is asked, so that one which is down delays no connection.
+    static func isOwn(_ address: ServerAddress, in state: EnsembleState) -> Bool {
+        let own = OwnAddresses(
+            folders(of: state).filter {
+                AskedServer(place: $0.clientPlace, files: $0).isAt(address)
+            })
+        guard !own.servers.isEmpty else { return false }
+        return own.isOwn(ProbeAddress.ask("conf", [own.place(of: address)])[0], at: address)
     }
 
     private func place(of address: ServerAddress) -> ProbeAddress {

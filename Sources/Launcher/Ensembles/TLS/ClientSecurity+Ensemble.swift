@@ -1,5 +1,6 @@
 // How commands connect to the servers of an ensemble.
 
+import AviaryClient
 import Certificates
 import Configuration
 package import ServerHosts
@@ -30,6 +31,10 @@ extension ClientSecurity {
             throw failure
         }
         security.serverNames = { (try? folder.state.spec)?.hostsByClientAddress ?? [:] }
+        // Any local user can open the port of a stopped server.
+        security.isOwn = { address in
+            (try? folder.state).map { OwnAddresses.isOwn(address, in: $0) } ?? false
+        }
         return security
     }
 

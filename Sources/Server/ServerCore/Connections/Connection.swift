@@ -3,6 +3,7 @@ import AviaryJute
 import AviaryRecords
 import Configuration
 import DequeModule
+import PasswordSealing
 import Quorum
 
 /// One client's connection: its session, its open requests and its unsent replies.
@@ -123,6 +124,8 @@ final class Connection {
     var uses = UsedRights()
     /// The state of a login with DIGEST-MD5; nil before the first token.
     var login: DigestMD5Exchange?
+    /// The key for sealed passwords; nil until the client asks for it.
+    var passwordKey: PasswordKey?
     var kerberos = KerberosProgress.notBegun
     var outstanding = Deque<Outstanding>()
     /// The rest of the answer to a four letter word.

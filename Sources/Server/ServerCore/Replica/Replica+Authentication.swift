@@ -2,6 +2,7 @@ import AviaryDigestMD5
 import AviaryJute
 import AviaryRecords
 import Configuration
+import PasswordSealing
 import Storage
 import Tree
 
@@ -20,6 +21,15 @@ extension Replica {
             } else if packet.scheme == "x509" {
                 // The handshake has proved all that a certificate can prove.
                 added = connection.credentials.contains { $0.scheme == "x509" } ? [] : nil
+            } else if packet.scheme == "ip", packet.auth == PasswordKey.question {
+                let key = connection.passwordKey ?? PasswordKey()
+                connection.passwordKey = key
+                return answerLogin(xid, .ok, key.publicKey, connection)
+            } else if packet.scheme == ByteString(PasswordKey.scheme) {
+                added = access.authenticate(
+                    scheme: "digest",
+                    authentication: connection.passwordKey?.open(packet.auth ?? []),
+                    address: connection.address)
             } else {
                 added = access.authenticate(
                     scheme: packet.scheme ?? "", authentication: packet.auth,

@@ -50,9 +50,7 @@ struct MemberAnswer: Sendable {
             settings.maySendSecrets(to: place.host, isSecure: caller.isSecure)
         else { return nil }
         var fetch = MemberProbe.fetch(at: place.host, partPort, settings)
-        if let authorization = caller.headers.first(name: "Authorization") {
-            fetch.headers.add(name: "Authorization", value: authorization)
-        }
+        fetch.authorization = caller.headers.first(name: "Authorization")
         return fetch
     }
 }

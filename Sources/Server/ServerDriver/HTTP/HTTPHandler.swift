@@ -3,6 +3,7 @@ import Configuration
 import NIOCore
 import NIOHTTP1
 import NIOTLS
+import PasswordSealing
 
 /// One HTTP connection: collects each request, passes it to the responder and writes the response.
 ///
@@ -21,6 +22,8 @@ final class HTTPHandler: ChannelInboundHandler {
     private let isCrowded: Bool
     private var isSecure = false
     private var certificate: ClientCertificate?
+    /// The key for a sealed header `Authorization`; nil until the client asks for it.
+    private var passwordKey: PasswordKey?
     private var request: HTTPRequest?
     private var head: HTTPRequestHead?
     /// The limit for the body; nil while the responder is deciding it.
@@ -44,7 +47,7 @@ final class HTTPHandler: ChannelInboundHandler {
         }
         switch unwrapInboundIn(data) {
         case .head(let head):
-            var request = HTTPRequest(head)
+            var request = HTTPRequest(opened(head))
             request.address = context.remoteAddress?.rawBytes ?? [127, 0, 0, 1]
             request.ownAddress = context.localAddress?.rawBytes
             request.isSecure = isSecure
@@ -63,6 +66,19 @@ final class HTTPHandler: ChannelInboundHandler {
         case .end:
             if bodyBound == nil { hasEnded = true } else { finish(context) }
         }
+    }
+
+    /// Returns the head with the text of a sealed header `Authorization` in its place.
+    private func opened(_ head: HTTPRequestHead) -> HTTPRequestHead {
+        guard let passwordKey,
+            let words = head.headers.first(name: "Authorization")?.split(separator: " "),
+            words.count == 2, words[0] == PasswordKey.scheme,
+            let text = Base64.decode(words[1]).flatMap(passwordKey.open)
+        else { return head }
+        var head = head
+        head.headers.replaceOrAdd(
+            name: "Authorization", value: String(decoding: text, as: UTF8.self))
+        return head
     }
 
     /// Pauses reading until the limit for the body is known.
@@ -116,6 +132,12 @@ final class HTTPHandler: ChannelInboundHandler {
             return write(
                 .plain(.serviceUnavailable, "too many connections; this one is for probes"), head,
                 context)
+        }
+        if request.path == PasswordKey.path {
+            let key = passwordKey ?? PasswordKey()
+            passwordKey = key
+            let text = Base64.encode(key.publicKey)
+            return write(HTTPResponse(.ok, "text/plain", bytes: text), head, context)
         }
         let both = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         isAwaitingAnswer = true
