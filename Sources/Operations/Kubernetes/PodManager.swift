@@ -106,10 +106,10 @@ final class PodManager {
         context.ending.postpone()
         // During a hand-over, no server is up to date for a moment.
         guard hold == before else { return true }
-        if case .names = hold {
-            context.events.state(.info, "Waiting", hold.text(about: pod, duties.cluster.set))
-        } else {
+        if case .quorum = hold {
             context.events.state(.warning, "Holding", hold.text(about: pod, duties.cluster.set))
+        } else {
+            context.events.state(.info, "Waiting", hold.text(about: pod, duties.cluster.set))
         }
         return true
     }

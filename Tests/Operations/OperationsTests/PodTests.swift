@@ -130,6 +130,18 @@ func `only the volumes of the founding may begin the history`(token: String) thr
     #expect(reason.hasSuffix("kubectl exec zk-4 -- aviary recover --plan"))
 }
 
+@Test func `a terminating pod serves on until the members have turned their secret off`() throws {
+    let (ids, state) = (Set((1...3).map { ServerID($0) }), cluster(3, ClusterRecord()))
+    var standing = try duties(2, of: 3, state).standing
+    #expect(
+        PodDuties(pod: try pod(2), standing: standing, cluster: state).hold(synced: ids, now: 1)
+            == nil)
+    standing.isOpening = true
+    #expect(
+        PodDuties(pod: try pod(2), standing: standing, cluster: state).hold(synced: ids, now: 1)
+            == .secret)
+}
+
 @Test func `a terminating pod serves on for the quorum, and for DNS`() throws {
     let ids = (1...3).map { ServerID($0) }
     var state = cluster(3, ClusterRecord())

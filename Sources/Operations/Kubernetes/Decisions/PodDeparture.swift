@@ -9,6 +9,8 @@ enum PodHold: Equatable {
     case quorum(missing: [ServerID])
     /// DNS may still give clients the former addresses of these pods.
     case names([ServerID])
+    /// The next pod may have a release that does not know the secret between the servers.
+    case secret
 
     func text(about pod: Pod, _ set: StatefulSet?) -> String {
         switch self {
@@ -18,6 +20,8 @@ enum PodHold: Equatable {
                 + "and delete it. To accept an outage: \(pod.kubectl) delete pod \(pod.name) --grace-period=1"
         case .names(let ids):
             "\(pod.name) serves on until DNS has the new address of \(pod.names(of: ids))"
+        case .secret:
+            "\(pod.name) serves on for at most \(set?.graceSeconds ?? 0) s, until all members are up and have turned their secret off"
         }
     }
 }
@@ -41,6 +45,7 @@ extension PodDuties {
         guard standing.members.isQuorum(staying) else {
             return .quorum(missing: others.filter { !staying.contains($0) })
         }
+        if standing.isOpening { return .secret }
         let stale = staying.filter { cluster.mayBeStaleInDNS($0, at: now) }
         return cluster.dnsCacheSeconds > 0 && !stale.isEmpty ? .names(stale) : nil
     }

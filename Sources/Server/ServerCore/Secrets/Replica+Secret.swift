@@ -26,6 +26,9 @@ extension Replica {
         if !connected.isEmpty { settle() }
     }
 
+    /// Whether this server turns its secret off, and some members may still use it.
+    package var isOpening: Bool { secret.state.wanted == .off && secret.state.phase < .required }
+
     /// Sets the extra time that clients get when a new secret disconnects them.
     package func allowSearch(milliseconds: Int32) { secret.searchMilliseconds = milliseconds }
 

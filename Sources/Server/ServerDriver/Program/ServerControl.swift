@@ -16,6 +16,8 @@ package final class ServerControl: Sendable {
         package var members: Membership
         /// The last transaction in its log.
         package var last = Zxid.zero
+        /// Whether it turns its secret off, and some members may still use it.
+        package var isOpening = false
 
         package init(members: Membership) { self.members = members }
     }
@@ -57,6 +59,7 @@ package final class ServerControl: Sendable {
             standing.hasLeader = shown.role != .looking && shown.role != .failed
             if case .leading = shown.role { standing.isLeader = true }
             standing.last = shown.status?.lastLogged ?? shown.lastZxid
+            standing.isOpening = host.replica.isOpening
             state.withLockedValue { $0.standing = standing }
         }
         return state.withLockedValue { $0.standing }
