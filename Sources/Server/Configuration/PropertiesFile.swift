@@ -31,6 +31,9 @@ package struct PropertiesFile: Sendable {
     /// The last entry for `key`; nil if there is none.
     package subscript(_ key: String) -> Entry? { entries.last { $0.key == key } }
 
+    /// Whether a value is a password, so that other users must not read the file.
+    package var hasPassword: Bool { entries.contains { $0.key.lowercased().hasSuffix("password") } }
+
     /// Returns the text, with `***` in place of the values of secret keys, also in comments.
     package static func text(_ text: String, hiding isSecret: (String) -> Bool) -> String {
         let scalars = Array(text.unicodeScalars)

@@ -74,6 +74,10 @@ def test_launcher(aviary: Any, tmp_path: pathlib.Path) -> None:
 def test_ssh(machines: Any, launcher: Any, tmp_path: pathlib.Path) -> None:
     addresses = json.loads(launcher("up", write_spec(machines, tmp_path / "spec.yaml", (1, 2, 3)), "--detach", "--json"))["connect"].split(",")
     wait_closed(addresses)
+    # As release 0.4.0 has made them.
+    for number in (1, 2, 3):
+        (machines.state(number) / "orders").chmod(0o755)
+    launcher("roll")
     check("`runtime: ssh`", [Running(machines.processes_of(number)[0], address, [machines.state(number) / "orders", tmp_path / "home"])
                              for number, address in enumerate(addresses, 1)])
 

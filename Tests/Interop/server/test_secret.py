@@ -94,6 +94,51 @@ def test_an_apache_member_keeps_the_ensemble_open_until_it_is_replaced_and_can_r
     assert client.retry(client.exists, "/lock").ephemeralOwner == session == client.client_id[0]
 
 
+def test_a_new_single_server_makes_its_own_secret_until_it_is_turned_off(make_server: Any, kazoo: Any) -> None:
+    server = make_server(maxSessionTimeout=10000).start().wait_serving()
+    client = kazoo(server.address, timeout=10)
+    client.create("/lock", ephemeral=True)
+    session = client.client_id[0]
+    assert not secret.can_take(server.address, session)
+    server.restart()
+    assert client.retry(client.exists, "/lock").ephemeralOwner == session == client.client_id[0]
+    assert not secret.can_take(server.address, session)
+    give([server], "off")
+    eventually(lambda: client.client_id == (session, secret.usual_password(session)), 30, "the usual password")
+
+
+def test_a_single_server_with_data_of_apache_keeps_the_usual_passwords(make_server: Any) -> None:
+    server = make_server("apache").start().wait_serving()
+    server.stop()
+    server.kind = "aviary"
+    assert secret.can_take(server.address, server.start().wait_serving().session().id)
+
+
+def test_a_single_server_with_its_own_secret_grows_to_an_ensemble(make_ensemble: Any) -> None:
+    ensemble = make_ensemble(3, config={"maxSessionTimeout": 4000})
+    first, members = ensemble[1], ensemble[1].members
+    first.members = []
+    first.write_files()
+    trees.create(first.start().wait_serving().session(), "/early")
+    assert secret.phase(first.address) == "complete"
+    first.stop()
+    first.members = members
+    first.write_files()
+    ensemble.start(1, 2)
+    ensemble[2].wait_serving()
+    wait_for(ensemble.start(3).wait_ready(), "off")
+    assert len({each.zxid() >> 32 for each in ensemble}) == 1 and first.mode() == "leader"
+
+
+def test_a_configuration_with_a_password_stays_private_when_the_server_rewrites_it(make_ensemble: Any) -> None:
+    ensemble = make_ensemble(3, config={"reconfigEnabled": "true", "ssl.keyStore.password": "of the key store"})
+    ensemble[1].cfg.chmod(0o600)
+    ensemble.start().wait_ready()
+    eventually(lambda: "dynamicConfigFile" in ensemble[1].cfg.read_text(), 30, "the rewritten file")
+    holders = {each.name: each.stat().st_mode & 0o777 for each in ensemble[1].folder.glob("zoo.cfg*") if "of the key store" in each.read_text()}
+    assert holders == {"zoo.cfg": 0o600, "zoo.cfg.bak": 0o600}
+
+
 def test_the_java_and_c_clients_take_their_new_passwords(make_server: Any, tmp_path: pathlib.Path) -> None:
     server = make_server(maxSessionTimeout=10000).start().wait_serving()
     trees.create(server.session(timeout_ms=4000), "/c")

@@ -50,11 +50,23 @@ struct RenderSecretTests {
         let file = ContainerPlan.File(
             path: "/conf/aviary.secret", text: secret + "\n", isPrivate: true)
         #expect(planned.files.contains(file) && !planned.notes.joined().contains(secret))
-        #expect(complaints(["AVIARY_SECRET": "short"]).contains("at least 32 characters"))
+        #expect(complaints(["AVIARY_SECRET": "short"]).contains("needs at least 32"))
+        #expect(
+            complaints(["AVIARY_SECRET": "a" + String(repeating: " ", count: 40) + "b"]).contains(
+                "has 2 characters"))
+        #expect(try plan(["AVIARY_SECRET": "OFF"]).files.contains { $0.text == "OFF\n" })
         #expect(
             complaints(["AVIARY_SECRET": secret, "ZOO_CFG_aviary_secretFile": "/s"])
                 .contains("are both set"))
         let own = ["/conf/zoo.cfg": "dataDir=/data\nclientPort=2181\n"]
         #expect(complaints(["AVIARY_SECRET": secret], files: own).contains("has no effect"))
+    }
+
+    @Test(arguments: [("ssl_keyStore_password", true), ("ssl_keyStore_passwordPath", false)])
+    func `a generated configuration is private if it has a password`(key: String, isPrivate: Bool)
+        throws
+    {
+        let files = try plan(["ZOO_CFG_\(key)": "/x"]).files
+        #expect(files.first { $0.path == "/conf/zoo.cfg" }?.isPrivate == isPrivate)
     }
 }

@@ -95,7 +95,7 @@ package enum LauncherFile {
 protocol PrivateFileSystem {
     /// Creates an empty file that only its owner can read; the file must not exist.
     func createPrivately(_ path: String) throws(StorageError)
-    /// Creates a directory that only its owner can read; does nothing if it exists.
+    /// Creates a directory that only its owner can read; one that exists stays open to its group.
     func makeDirectoryPrivately(_ path: String) throws(StorageError)
 }
 
@@ -111,6 +111,9 @@ extension POSIXFileSystem: PrivateFileSystem {
     func makeDirectoryPrivately(_ path: String) throws(StorageError) {
         do { try Files.makeDirectory(path, mode: 0o700) } catch {
             if error != .exists { throw failure(error, path) }
+            guard let mode = FileStatus(path)?.mode, mode & 0o007 != 0 else { return }
+            // The folder of another user is that user's choice.
+            try? Files.setMode(mode & ~0o007, of: path)
         }
     }
 

@@ -112,7 +112,9 @@ package struct ServerFolder: Sendable {
 
     /// Makes the private folder of the ensemble; as the parent of another new folder, it would be open.
     func makeEnsembleFolder(in fileSystem: any FileSystem) throws(StorageError) {
-        if hasOwner { try LauncherFile.makeDirectory(ensemblePath, in: fileSystem) }
+        guard hasOwner else { return }
+        try LauncherFile.makeDirectory(ensemblePath, in: fileSystem)
+        try (fileSystem as? any PrivateFileSystem)?.makeDirectoryPrivately(ensemblePath)
     }
 
     /// Writes the files of a joining server: the existing members, and itself as an observer.

@@ -164,16 +164,11 @@ package enum Container {
             }
             if let path = plan.newSecret { try makeSecret(at: path, in: fileSystem) }
             for file in plan.files {
-                if try AtomicFile.read(file.path, in: fileSystem) == Array(file.text.utf8) {
-                    continue
-                }
-                guard file.isPrivate else {
-                    try AtomicFile.write(Array(file.text.utf8), to: file.path, in: fileSystem)
-                    continue
-                }
-                if try fileSystem.exists(file.path) { try fileSystem.remove(file.path) }
                 let bytes = Array(file.text.utf8)
-                try fileSystem.open(file.path, .privately).write(bytes.rawSpan, at: 0)
+                let isExposed = file.isPrivate && (FileStatus(file.path)?.mode ?? 0) & 0o004 != 0
+                if !isExposed, try AtomicFile.read(file.path, in: fileSystem) == bytes { continue }
+                try AtomicFile.write(
+                    bytes, to: file.path, in: fileSystem, isPrivate: file.isPrivate)
             }
         } catch {
             guard error.code == .permission else { throw error }

@@ -16,10 +16,8 @@ struct ContainerSecret {
             throw ContainerProblems(
                 "\(Self.name) and \(SecretFile.key) are both set: remove one of them")
         }
-        guard text == SecretFile.off || text.count >= SecretFile.lengthMin else {
-            throw ContainerProblems(
-                "\(Self.name) needs at least \(SecretFile.lengthMin) characters. "
-                    + "'openssl rand -hex 32' prints a good secret")
+        do { _ = try SecretFile.secret(in: text, file: Self.name) } catch {
+            throw ContainerProblems("\(Self.name): \(error.message)")
         }
         let file = SecretFile.path(beside: path)
         return [ContainerPlan.File(path: file, text: text + "\n", isPrivate: true)]

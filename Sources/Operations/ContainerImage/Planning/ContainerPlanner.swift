@@ -252,7 +252,8 @@ struct ContainerServerPlanner {
         setListeners(placed(configuration, id), id)
         let complete = placed(try parse(path), id)
         listen(complete, &plan)
-        plan.files.insert(ContainerPlan.File(path: path, text: text), at: 0)
+        let hasPassword = PropertiesFile(text).hasPassword
+        plan.files.insert(ContainerPlan.File(path: path, text: text, isPrivate: hasPassword), at: 0)
         plan.notes = summary(of: complete, id)
         return plan
     }

@@ -16,6 +16,21 @@ package enum SecretFile {
         (configuration.lastIndex(of: "/").map { configuration[...$0] } ?? "") + name
     }
 
+    /// Returns the secret in the text of a file, or `off`; white space does not count.
+    package static func secret(in content: String, file: String) throws(ConfigurationProblem)
+        -> String
+    {
+        let text = content.filter { !$0.isWhitespace }
+        if text.lowercased() == off { return off }
+        guard text.count >= lengthMin else {
+            throw ConfigurationProblem(
+                .error,
+                "the secret has \(text.count) characters, and needs at least \(lengthMin). "
+                    + "'openssl rand -hex 32' prints a good one", file: file, line: nil)
+        }
+        return text
+    }
+
     /// Returns a new secret with 256 random bits.
     package static func random() -> String {
         String((0..<64).compactMap { _ in "0123456789abcdef".randomElement() })

@@ -47,9 +47,12 @@ package final class MembershipFiles {
 
     /// Saves the user's original file before it is first rewritten.
     private func backUp(_ text: [UInt8]) {
-        attempt { () throws(StorageError) in
-            try AtomicFile.write(text, to: places.backup, in: fileSystem)
-        }
+        attempt { () throws(StorageError) in try write(settings: text, to: places.backup) }
+    }
+
+    private func write(settings text: [UInt8], to path: String) throws(StorageError) {
+        let isPrivate = PropertiesFile(FileText.decode(text)).hasPassword
+        try AtomicFile.write(text, to: path, in: fileSystem, isPrivate: isPrivate)
     }
 
     /// Saves a proposed configuration, which may be in force at the next start.
@@ -103,7 +106,7 @@ package final class MembershipFiles {
         }
         let text = DynamicFile.rewrite(
             entries, dynamicFile: path, own: own, isPlainPortClosed: isPlainPortClosed)
-        try AtomicFile.write(Array(text.utf8), to: places.configuration, in: fileSystem)
+        try write(settings: Array(text.utf8), to: places.configuration)
         knownText = Array(text.utf8)
     }
 

@@ -35,6 +35,19 @@ package struct SecretChange: Sendable {
         decide(now)
     }
 
+    /// Decides for a server without a secret file, which keeps a secret that it has shared with others.
+    ///
+    /// A single server with a new database takes `own`. One with earlier transactions may have come from
+    /// Apache ZooKeeper, to which it must be able to return with its sessions.
+    package mutating func lacksFile(isSingle: Bool, isNew: Bool, own: ServerSecret, now: Int64) {
+        if isSingle, isNew, state == SecretState() {
+            want(own, now: now)
+            formerPasswordsHaveExpired(now: now)
+        } else if !isSingle, state.wanted.isOwn {
+            want(.off, now: now)
+        }
+    }
+
     package mutating func changed(others new: [ServerID], now: Int64) {
         guard new != others else { return }
         others = new

@@ -14,6 +14,16 @@ package struct ServerSecret: Equatable, Sendable {
 
     package static let off = ServerSecret(stored: SecretFile.off)
 
+    /// No hash of an operator's text begins like this.
+    private static let ownMark = String(repeating: "0", count: 16)
+
+    /// Returns a secret that a single server makes for itself, and that no other server can have.
+    package static func own() -> ServerSecret {
+        ServerSecret(stored: ownMark + SecretFile.random().dropFirst(ownMark.count))
+    }
+
+    var isOwn: Bool { text.hasPrefix(Self.ownMark) }
+
     init(stored text: String) {
         self.text = text
         let hash = SHA256.hash(data: Array("id \(text)".utf8))
@@ -22,16 +32,10 @@ package struct ServerSecret: Equatable, Sendable {
 
     /// Reads the text of a secret file; white space does not count.
     package init(_ content: String, file: String) throws(ConfigurationProblem) {
-        let text = content.filter { !$0.isWhitespace }
-        guard text.lowercased() != SecretFile.off else {
+        let text = try SecretFile.secret(in: content, file: file)
+        guard text != SecretFile.off else {
             self = .off
             return
-        }
-        guard text.count >= SecretFile.lengthMin else {
-            throw ConfigurationProblem(
-                .error,
-                "the secret has \(text.count) characters, and needs at least \(SecretFile.lengthMin). "
-                    + "'openssl rand -hex 32' prints a good one", file: file, line: nil)
         }
         let hash = SHA256.hash(data: Array(text.utf8))
         self.init(

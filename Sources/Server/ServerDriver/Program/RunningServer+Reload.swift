@@ -141,7 +141,7 @@ extension RunningServer {
     /// Replaces zoo.cfg with the same mode, because systemd and Docker restart the server from it.
     private func save(_ text: String) throws {
         let mode = FileStatus(files.path)?.mode
-        try AtomicFile.write(Array(text.utf8), to: files.path, in: fileSystem)
+        try AtomicFile.write(Array(text.utf8), to: files.path, in: fileSystem, isPrivate: true)
         if let mode { try? Files.setMode(mode & 0o777, of: files.path) }
     }
 

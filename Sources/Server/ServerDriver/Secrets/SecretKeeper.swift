@@ -16,6 +16,7 @@ final class SecretKeeper {
     private let files: SecretFiles
     /// False for the observer of a backup, whose folder must not contain the secret.
     private let stores: Bool
+    private let isSingle: Bool
     private let patience: TimeAmount
     private var change: SecretChange
     private var changedAt: Int64
@@ -30,6 +31,7 @@ final class SecretKeeper {
     init(_ host: ReplicaHost, _ server: ServerFiles, in fileSystem: any FileSystem, stores: Bool) {
         (self.host, self.server, self.stores) = (host, server.server, stores)
         files = SecretFiles(server, in: fileSystem)
+        isSingle = server.configuration.isStandalone
         patience = .milliseconds(Int64(server.configuration.connectTimeout))
         changedAt = Clock.now().monotonicMilliseconds
         let members = server.configuration.isStandalone ? [] : server.membership.members.map(\.id)
@@ -40,7 +42,9 @@ final class SecretKeeper {
         readFile(isStart: true)
     }
 
+    /// Begins the work, after the replica has read its database and before it has clients.
     func start() {
+        if isSingle { readFile() }
         let this = NIOLoopBound(self, eventLoop: host.loop)
         host.loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(250)) { _ in
             this.value.tick()
@@ -59,9 +63,14 @@ final class SecretKeeper {
     private func readFile(isStart: Bool = false) {
         fileTime = files.changeTime
         do {
-            let secret = try files.wanted() ?? change.state.wanted
+            let secret = try files.wanted()
             fileProblem = nil
-            update(isStart: isStart) { $0.want(secret, now: now) }
+            let shown = host.replica.shown
+            let isNew = shown.role == .standalone && shown.lastZxid == .zero
+            update(isStart: isStart) {
+                if let secret { return $0.want(secret, now: now) }
+                $0.lacksFile(isSingle: isSingle, isNew: isNew && !isStart, own: .own(), now: now)
+            }
         } catch {
             fileProblem =
                 "it keeps its secret, because it cannot use \(error.file): \(error.message)"
