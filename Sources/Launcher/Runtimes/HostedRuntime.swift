@@ -88,8 +88,12 @@ final class HostedRuntime: ChangeRuntime {
         var security = ClientSecurity.client(of: store.state)
         // The servers may require a login by now.
         if store.desired.applications != nil { security.password = store.credential.authentication }
-        let places = chosen.map {
-            EnsembleObserver.clientPlace(of: $1, view.committed?.member($0)).with(security)
+        let places = chosen.map { id, files in
+            var security = security
+            // The view has found the server at its committed address, which the record may not have.
+            if view.isSynced(id) { security.isOwn = nil }
+            return EnsembleObserver.clientPlace(of: files, view.committed?.member(id))
+                .with(security)
         }
         let found = await ClientAccess.tried(at: places)
         return Dictionary(zip(chosen.map(\.0), found)) { first, _ in first }
