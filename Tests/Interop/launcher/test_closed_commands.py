@@ -105,7 +105,7 @@ def test_every_subcommand_works(tls: str, aviary: Launcher, kazoo, backup, tmp_p
     del aviary.environment["AVIARY_CLIENT_CONFIGURATION"]
 
     for line in ["stop 1", "start 1", "wait", "kill 1", "wait", "restart 1", "wait", "pause 1", "resume 1", "wait", "leader move 1", "add",
-                 "scale 5", "remove 4 5", "replace 2"]:
+                 "scale 5", "remove 4 5", "replace 2", "secret", "secret rotate administrator"]:
         do(*line.split())
     report = json.loads(do("roll", "--json"))
     assert report["writes"] > 0 and report["sessionsLost"] == 0
