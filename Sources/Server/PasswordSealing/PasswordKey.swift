@@ -3,12 +3,6 @@
 
 import Crypto
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// The key with which a server opens the passwords of one connection.
 package final class PasswordKey: Sendable {
     /// The credential of the scheme `ip` that asks for the public key at the client port.
@@ -21,7 +15,7 @@ package final class PasswordKey: Sendable {
     package static let scheme = "aviary-sealed"
 
     private static let suite = HPKE.Ciphersuite.Curve25519_SHA256_ChachaPoly
-    private static let label = Data("aviary password 1".utf8)
+    private static let label = Array("aviary password 1".utf8)
     private static let size = 32
 
     private let key = Curve25519.KeyAgreement.PrivateKey()
@@ -35,10 +29,10 @@ package final class PasswordKey: Sendable {
     /// Seals a password; returns nil if `publicKey` is no key.
     package static func seal(_ password: [UInt8], for publicKey: [UInt8]) -> [UInt8]? {
         guard let key = try? Curve25519.KeyAgreement.PublicKey(rawRepresentation: publicKey),
-            var sender = try? HPKE.Sender(recipientKey: key, ciphersuite: suite, info: label),
+            var sender = try? HPKE.Sender(recipientKey: key, ciphersuite: suite, info: data(label)),
             let sealed = try? sender.seal(password)
         else { return nil }
-        return Array(sender.encapsulatedKey + sealed)
+        return Array(sender.encapsulatedKey) + Array(sealed)
     }
 
     /// Returns the password; nil if it is damaged, or was sealed for another key.
@@ -46,9 +40,16 @@ package final class PasswordKey: Sendable {
         // The sender's key comes first, and a tag of 16 bytes last.
         guard sealed.count >= Self.size + 16,
             var recipient = try? HPKE.Recipient(
-                privateKey: key, ciphersuite: Self.suite, info: Self.label,
-                encapsulatedKey: Data(sealed.prefix(Self.size)))
+                privateKey: key, ciphersuite: Self.suite, info: Self.data(Self.label),
+                encapsulatedKey: Self.data(sealed.prefix(Self.size)))
         else { return nil }
-        return (try? recipient.open(Data(sealed.dropFirst(Self.size)))).map(Array.init)
+        return (try? recipient.open(Array(sealed.dropFirst(Self.size)))).map(Array.init)
+    }
+
+    /// Returns bytes in the type that Crypto asks for, which only Foundation names.
+    private static func data<Bytes: RangeReplaceableCollection<UInt8>>(
+        _ bytes: some Sequence<UInt8>
+    ) -> Bytes {
+        Bytes(bytes)
     }
 }

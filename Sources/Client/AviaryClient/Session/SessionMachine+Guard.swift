@@ -6,7 +6,9 @@ package import AviaryRecords
 
 /// Keeps the passwords of a session from other programs, and from those who record packets.
 package struct PasswordGuard: Sendable {
-    /// Whether the right server listens at an address; it may block. Nil trusts every server.
+    /// Whether the right server listens at an address; nil trusts every server.
+    ///
+    /// The function may block.
     package var isTrusted: (@Sendable (ServerAddress) -> Bool)?
     /// The packet that asks for the server's key; a server without one gets the passwords as they are.
     let question: AuthPacket
