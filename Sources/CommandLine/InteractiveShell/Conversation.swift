@@ -25,8 +25,8 @@ struct Conversation {
 
     /// Runs all lines until the input ends, or `quit` or `exit`.
     ///
-    /// Returns the exit code of the last command: zkCli does so, and scripts rely on it. With
-    /// `-strict` it returns the exit code of the last command that failed.
+    /// Returns the exit code of the last command, as zkCli does. A strict shell returns that of the
+    /// last command that failed.
     func run() async throws(CommandFailure) -> Int32 {
         if input.isTerminal {
             shell.console.message("Connecting to \(shell.servers)")
@@ -54,7 +54,7 @@ struct Conversation {
             if !shell.isDone { shell.lastExitCode = code }
             if code != 0 { failed = code }
         }
-        return shell.options.isStrict ? failed : shell.lastExitCode
+        return shell.options.isStrict == true ? failed : shell.lastExitCode
     }
 
     /// Waits up to 1 s for a connection, so that the first prompt can show it.

@@ -18,8 +18,10 @@ package enum Shell {
     /// could be reached, and 127 for an unknown command.
     ///
     /// `security` counts where the arguments and the Java options have no TLS or no login.
+    /// `areScriptsStrict`: without a terminal, any failed command fails the whole input.
     package static func run(
-        arguments: [String], version: String, security: ClientSecurity = .ofEnvironment
+        arguments: [String], version: String, security: ClientSecurity = .ofEnvironment,
+        areScriptsStrict: Bool = false
     ) async -> Int32 {
         guard ProcessArguments.areText else {
             StandardConsole().message(
@@ -29,7 +31,7 @@ package enum Shell {
         }
         return await run(
             arguments: arguments, version: version, console: StandardConsole(),
-            input: StandardInput(),
+            input: StandardInput(), areScriptsStrict: areScriptsStrict,
             findTLS: { servers in
                 // A client with TLS knows itself why it reaches no server.
                 guard !usesTLS(arguments), (try? security.configuration()) == nil else {
@@ -108,6 +110,7 @@ package enum Shell {
     /// Runs the shell with any console, input and kind of session.
     static func run(
         arguments: [String], version: String = "", console: any Console, input: any LineInput,
+        areScriptsStrict: Bool = false,
         findTLS: @escaping ShellState.TLSFinder = { _ in nil },
         dial: @escaping ShellState.Dialer
     ) async -> Int32 {
@@ -118,6 +121,7 @@ package enum Shell {
             }
             var options = try ShellOptions(arguments)
             options.showsStates = options.command.isEmpty
+            options.isStrict = options.isStrict ?? (areScriptsStrict && !input.isTerminal)
             let shell = ShellState(
                 options: options, version: version, console: input.console(over: console),
                 findTLS: findTLS, dial: dial)

@@ -14,8 +14,8 @@ struct ShellOptions: Equatable {
     var waitsForConnection = false
     /// The file with the settings for TLS and the login, from `-client-configuration`.
     var clientConfiguration: String?
-    /// Whether a script fails if any of its commands has failed.
-    var isStrict = false
+    /// Whether a script fails if any of its commands has failed; nil if no option says.
+    var isStrict: Bool?
     /// The single command to run; if it is empty, the shell reads commands from its input.
     var command: [String] = []
     /// Whether to print changes of the session's state, as an interactive shell does.
@@ -26,8 +26,8 @@ struct ShellOptions: Equatable {
 
     static let usage = """
         usage: aviary cli [-server HOST:PORT[,HOST:PORT...][/CHROOT]] [-timeout MILLISECONDS] [-r]
-                          [-e ENSEMBLE] [-client-configuration FILE] [-waitforconnection] [-strict]
-                          [COMMAND [ARGUMENT...]]
+                          [-e ENSEMBLE] [-client-configuration FILE] [-waitforconnection]
+                          [-strict | -no-strict] [COMMAND [ARGUMENT...]]
         """
 
     /// Parses the options, up to the first word that is not an option.
@@ -57,6 +57,8 @@ struct ShellOptions: Equatable {
                 waitsForConnection = true
             case "-strict", "--strict":
                 isStrict = true
+            case "-no-strict", "--no-strict":
+                isStrict = false
             case "-client-configuration", "--client-configuration":
                 clientConfiguration = try Self.value(of: word, &rest)
             default:

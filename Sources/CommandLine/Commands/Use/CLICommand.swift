@@ -11,7 +11,7 @@ struct CLICommand: AsyncParsableCommand {
         abstract: "Open the ZooKeeper shell, or run one command in it.",
         discussion: """
             aviary cli [-server HOST:PORT,...[/CHROOT]] [-e ENSEMBLE] [-timeout MILLISECONDS] [-r] \
-            [-waitforconnection] [-strict] [-client-configuration FILE] [COMMAND [ARGUMENT...]]
+            [-waitforconnection] [-strict | -no-strict] [-client-configuration FILE] [COMMAND [ARGUMENT...]]
 
             Without -server it connects to an ensemble of this machine: the one that -e names, \
             else the current or the only one. If this machine has no ensemble, it connects to \
@@ -19,7 +19,8 @@ struct CLICommand: AsyncParsableCommand {
 
             The commands and their output are those of zkCli; `aviary cli help` lists them. Results \
             go to stdout, events and errors to stderr. Exit codes: 0 done, 1 failed, 64 misused, 69 \
-            no server could be reached, 127 no such command.
+            no server could be reached, 127 no such command. Commands from a pipe or a file fail if any of \
+            them fails, unless you add -no-strict.
             """)
 
     /// The shell's own arguments, not parsed here: its options have one dash, as those of zkCli.
@@ -39,7 +40,8 @@ struct CLICommand: AsyncParsableCommand {
             (words, security) = (["-server", servers] + words, try found.security)
         }
         let code = await Shell.run(
-            arguments: words, version: AviaryVersion.serverLine, security: security)
+            arguments: words, version: AviaryVersion.serverLine, security: security,
+            areScriptsStrict: true)
         if code != 0 { throw ExitCode(code) }
     }
 }
