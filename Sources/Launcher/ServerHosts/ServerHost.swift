@@ -114,6 +114,12 @@ extension [ServerFolder] {
     /// The reasons why hosts of these servers cannot be reached.
     package var hostObstacles: [String] { askRemoteHosts { $0.obstacle } }
 
+    /// Whether another host has the folder of their ensemble; nothing is copied there.
+    package var anyHostHasEnsemble: Bool {
+        guard let path = first?.ensemblePath else { return false }
+        return !askRemoteHosts { ($0 as? SSHHost)?.has(path) == true ? "" : nil }.isEmpty
+    }
+
     private func askRemoteHosts(_ question: @Sendable (any ServerHost) -> String?) -> [String] {
         var seen: Set<ObjectIdentifier> = []
         let all = map(\.host).filter { $0.isRemote && seen.insert(ObjectIdentifier($0)).inserted }

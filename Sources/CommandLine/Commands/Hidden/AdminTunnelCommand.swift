@@ -10,7 +10,7 @@ struct AdminTunnelCommand: ParsableCommand {
         abstract: "Connect input and output to the admin port of a server of this machine.",
         shouldDisplay: false)
 
-    @Argument(help: "The zoo.cfg of the server.")
+    @Argument(help: "The zoo.cfg of the server; empty to add no TLS.")
     var file: String
 
     @Argument(help: "The address of its admin port.")

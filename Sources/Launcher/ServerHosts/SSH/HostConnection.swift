@@ -31,18 +31,20 @@ package struct HostConnection: ~Copyable {
         }
     }
 
-    /// Returns the ssh command for a host, with `more` options; the remote command comes after it.
-    static func ssh(_ host: String, _ settings: SSHSettings, _ more: [String] = []) -> [String] {
+    /// Returns the ssh command for a host; the remote command comes after it.
+    static func ssh(_ host: String, _ settings: SSHSettings) -> [String] {
         var words = ["ssh", "-o", "BatchMode=yes", "-T"]
         // If an option is there twice, ssh uses the first one, so the options of the spec come
         // first.
         for option in settings.options { words += ["-o", option] }
-        words += ["-o", "ConnectTimeout=5"]
+        // What ~/.ssh/config has for logins at a terminal would disturb a command.
+        words += ["-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes"]
+        words += ["-o", "ForwardAgent=no", "-o", "ConnectTimeout=5"]
         words += ["-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"]
         if let user = settings.user { words += ["-l", user] }
         if let port = settings.port { words += ["-p", String(port)] }
         if let identity = settings.identity { words += ["-i", identity] }
-        return words + more + ["--", host]
+        return words + ["--", host]
     }
 
     /// Starts this program as a service of this machine.
@@ -57,7 +59,7 @@ package struct HostConnection: ~Copyable {
 
     struct Refusal: Error {
         var text: String
-        /// Whether the program is missing on the host.
+        /// Whether the program is missing on the host, or incomplete.
         var isMissing: Bool
     }
 
@@ -67,7 +69,8 @@ package struct HostConnection: ~Copyable {
         seconds: Double = timeoutSeconds
     ) throws(Refusal) -> ChildProgram {
         let command = program.command(
-            "exec \(ShellWord.quoted(program.remotePath)) host-service")
+            "\(program.sizeTest(ShellWord.quoted(program.remotePath))) || exit 127; "
+                + "exec \(ShellWord.quoted(program.remotePath)) host-service")
         return try greeted(words + [command], seconds: seconds)
     }
 
@@ -111,17 +114,11 @@ package struct HostConnection: ~Copyable {
     ///
     /// Returns false until the greeting has come.
     static func skipLogin(_ received: inout [UInt8]) -> Bool {
-        let greeting = HostMessage(words: greeting).bytes
-        var start = 0
-        while start + greeting.count <= received.count {
-            if received[start...].starts(with: greeting) {
-                received.removeFirst(start)
-                return true
-            }
-            guard let end = received[start...].firstIndex(of: UInt8(ascii: "\n")) else { break }
-            start = end + 1
+        guard let found = received.firstRange(of: HostMessage(words: greeting).bytes) else {
+            return received.count > loginSizeMax
         }
-        return received.count > loginSizeMax
+        received.removeFirst(found.lowerBound)
+        return true
     }
 
     /// Sends a question and waits for the answer.
@@ -184,6 +181,17 @@ package struct HostProgram {
         remotePath = "\(directory)/bin/aviary-\(mark)"
     }
 
+    /// Returns the size of the whole program, which is a part of its name on a host.
+    static func size(of remotePath: String) -> Int64 {
+        let name = remotePath.split(separator: "/").last ?? ""
+        return Int64(name.split(separator: "-").dropFirst().first ?? "") ?? 0
+    }
+
+    /// Returns a shell command that fails unless the file has that size.
+    func sizeTest(_ file: String) -> String {
+        "{ [ \"$(wc -c <\(file))\" -eq \(Self.size(of: remotePath)) ]; } 2>/dev/null"
+    }
+
     /// Returns a command for the user's login shell.
     static func shell(_ command: String) -> String {
         "exec sh -c \(ShellWord.quotedForAnyShell(command))"
@@ -205,7 +213,8 @@ package struct HostProgram {
 
     /// Copies the program to the host.
     ///
-    /// Several launchers can do this at once.
+    /// Several launchers can do this at once. To the host, a broken connection looks like the end of
+    /// the file, so the copy gets its name only if it has the right size.
     func put(on host: String, _ ssh: [String]) throws(LauncherError) {
         let descriptor: CInt
         do { descriptor = try Descriptor.open(path) } catch {
@@ -214,11 +223,13 @@ package struct HostProgram {
         defer { Descriptor.close(descriptor) }
         let target = ShellWord.quoted(remotePath)
         let folder = ShellWord.quoted(String(remotePath.prefix(upTo: lastSlash)))
+        let part = target + ".$$"
         // With SELinux, systemd starts no program below /var/lib without this label.
         let command = command(
             kindCheck
-                + "umask 022; mkdir -p \(folder) && cat > \(target).$$ && chmod 755 \(target).$$ && "
-                + "{ chcon -t bin_t \(target).$$ 2>/dev/null; mv -f \(target).$$ \(target); }")
+                + "umask 022; mkdir -p \(folder) && cat > \(part) && \(sizeTest(part)) && chmod 755 \(part) && "
+                + "{ chcon -t bin_t \(part) 2>/dev/null; sync \(part) 2>/dev/null; mv -f \(part) \(target); } || "
+                + "{ rm -f \(part); exit 1; }")
         let result = Command.run(ssh + [command], input: descriptor, seconds: 600)
         if result.code == HostProgram.otherKindCode {
             let kind = result.output.split(separator: "\n").last ?? "another system"
@@ -231,7 +242,10 @@ package struct HostProgram {
             let advice =
                 result.complaint.contains("No space left")
                 ? "Make room on that disk"
-                : "Add 'sudo: true' under ssh, or name a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
+                : ["mkdir:", "cannot create", "Read-only", "\(remotePath)."].contains(
+                    where: result.errors.contains)
+                    ? "Add 'sudo: true' under ssh, or name a folder that the user may write to in the spec: 'ssh: {directory: DIR}'"
+                    : "Check the connection, and run the command again"
             throw LauncherError(
                 "\(host): the program cannot be copied to \(remotePath): \(result.complaint). \(advice)"
             )

@@ -16,18 +16,20 @@ extension ServerFolder {
             let note = (try? LauncherFile.text(owner.programNotePath, in: owner.fileSystem)) ?? ""
             let lines = note.split(separator: "\n").map(String.init)
             guard lines.count == 2, lines[0] == server.binary else { continue }
-            if (try? owner.fileSystem.exists(lines[1])) == true { return (owner, lines[1]) }
+            let size = try? owner.fileSystem.open(lines[1], .read).size()
+            if size == HostProgram.size(of: lines[1]) { return (owner, lines[1]) }
         }
         return nil
     }
 
     /// Throws if the server could not start again, because its program is gone.
     package func requireProgram() throws(LauncherError) {
-        guard spec.runtime != .docker, let binary = server.binary, FileStatus(binary) == nil,
+        guard spec.runtime != .docker, let binary = server.binary,
+            spec.runtime == .ssh ? FileStatus(binary) == nil : !Files.may(.execute, binary),
             keptProgram == nil
         else { return }
         throw LauncherError(
-            "server \(server.id) was not stopped, because its program \(binary) is gone. Put it back, "
+            "server \(server.id) was not stopped, because its program \(binary) is gone, or cannot be executed. Put it back, "
                 ++ "or name another one: \(run: .roll, "--binary", "PROGRAM")")
     }
 }
@@ -42,7 +44,10 @@ extension SSHHost {
             program.path = folder.launcherPath + "/program.tmp"
             program.remotePath = "\(settings.directory)/bin/\(name)"
         }
-        if try !fileSystem.exists(program.remotePath) {
+        if try !fileSystem.exists(program.remotePath)
+            || fileSystem.open(program.remotePath, .read).size()
+                != HostProgram.size(of: program.remotePath)
+        {
             defer { if kept != nil { try? Files.removeFile(program.path) } }
             if let kept {
                 try SSHHost.fetch(kept.path, from: kept.owner.fileSystem, to: program.path)

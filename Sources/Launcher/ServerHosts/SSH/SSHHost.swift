@@ -74,6 +74,12 @@ package final class SSHHost: ServerHost {
         return result.code == 0 ? nil : "\(host) cannot be reached: \(result.complaint)"
     }
 
+    /// Whether the host has this file or folder; nothing is copied to the host for this.
+    func has(_ path: String) -> Bool {
+        let test = program.command("test -e " + ShellWord.quoted(path))
+        return Command.run(HostConnection.ssh(host, settings) + [test], seconds: 10).code == 0
+    }
+
     /// Sends a question to the host, and returns the answer without its first word.
     package func ask(_ words: [String], _ payload: [UInt8] = [], seconds: Double = 30)
         throws(StorageError) -> HostMessage
@@ -89,7 +95,8 @@ package final class SSHHost: ServerHost {
         switch result {
         case .failure(let error):
             throw StorageError(
-                .inputOutput, "cannot be reached (\(error.description))", path: place)
+                .inputOutput, "cannot be reached (\(error.description))", path: place,
+                advice: "run the command again when \(host) answers")
         case .success(var answer):
             guard answer.words.first == "ok" else {
                 let code: StorageError.Code =
@@ -171,12 +178,18 @@ package final class SSHHost: ServerHost {
 
     package func tunnel(to place: ProbeAddress, of folder: ServerFolder) -> [String]? {
         guard !MachineProbe.isHere(host) else { return nil }
-        return HostConnection.ssh(host, settings, ["-W", place.text])
+        // sshd may forbid the forwarding of ports.
+        return command(["admin-passage", "", place.host, String(place.port)], beside: folder)
     }
 
     package func command(_ words: [String], beside folder: ServerFolder) -> [String] {
         let line = ([program.remotePath] + words).map(ShellWord.quoted).joined(separator: " ")
-        return HostConnection.ssh(host, settings) + [program.command("exec " + line)]
+        // A login can print text, so the output counts only after this line.
+        let mark = "aviary-output-begins"
+        let filter =
+            "\"$@\" | { while IFS= read -r line; do [ \"$line\" = \(mark) ] && exec cat; done; exit 1; }"
+        return ["sh", "-c", filter, "sh"] + HostConnection.ssh(host, settings)
+            + [program.command("echo; echo \(mark); exec " + line)]
     }
 
     package func usage(of folder: ServerFolder, _ pid: Int32) -> ProcessUsage? {

@@ -85,7 +85,8 @@ package final class PortRelay {
     /// The reason why the server's port cannot be reached; nil if it can be.
     package var problem: String? {
         let result = Command.run(connections.command.withLock { $0 }, seconds: 10)
-        return result.code == 0 ? nil : result.complaint
+        // The exit code of a pipeline is that of its last program.
+        return result.code == 0 && !result.errors.contains("aviary: ") ? nil : result.complaint
     }
 
     private static func accept(_ listener: CInt, _ connections: Connections) {
@@ -153,7 +154,7 @@ package final class PortRelay {
                 programs.isEnded = true
                 // The id of an ended program can belong to another one.
                 for pid in programs.running where Connections.runs(pid) {
-                    try? Signal.terminate.send(to: pid)
+                    try? Signal.terminate.send(to: -pid)
                 }
                 programs.running = []
             }

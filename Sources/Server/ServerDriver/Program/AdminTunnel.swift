@@ -12,13 +12,13 @@ import SystemCalls
 /// needs no copy of them.
 package enum AdminTunnel {
     /// Runs until one side closes; returns the reason if it cannot connect.
+    ///
+    /// With an empty path, the bytes pass unchanged.
     package static func run(to place: ProbeAddress, configurationPath: String) -> String? {
         ServerProcess.prepare()
-        let read = ServerFiles.read(
-            configurationPath, in: POSIXFileSystem(),
-            environment: ServerProcess.serverEnvironment())
         do {
-            let channel = try connect(to: place, tls: context(try read.get().configuration))
+            let channel = try connect(
+                to: place, tls: configurationPath.isEmpty ? nil : context(configurationPath))
             channel.closeFuture.whenComplete { _ in OwnProcess.endAtOnce(0) }
             while let bytes = try? Descriptor.read(Descriptor.standardInput), !bytes.isEmpty {
                 try channel.writeAndFlush(ByteBuffer(bytes: bytes)).wait()
@@ -30,7 +30,10 @@ package enum AdminTunnel {
     }
 
     /// Returns the keys for a port that accepts only TLS; nil for another port.
-    private static func context(_ configuration: ServerConfiguration) throws -> TLSContext? {
+    private static func context(_ path: String) throws -> TLSContext? {
+        let configuration = try ServerFiles.read(
+            path, in: POSIXFileSystem(), environment: ServerProcess.serverEnvironment()
+        ).get().configuration
         guard configuration.admin.needsTLS else { return nil }
         var settings = configuration.quorumTLS
         // A certificate seldom names the loopback address. An authority of the ensemble must still have
