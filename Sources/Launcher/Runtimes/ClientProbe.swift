@@ -1,6 +1,7 @@
 // A test client that writes during a change and measures what clients experience.
 
 internal import AviaryClient
+import AviaryRecords
 internal import EnsemblePlan
 internal import Ensembles
 import Formats
@@ -106,11 +107,13 @@ struct ProbeTimeline {
     var result: ProbeReport { endedAt.map { report(until: $0) } ?? report }
 }
 
-/// Writes to its own ephemeral znode from `init` until `end`.
+/// Writes to an ephemeral znode from `init` until `end`.
 ///
 /// It has a thread of its own, because it must not measure the waits of the launcher.
 final class ClientProbe: Sendable {
     private static let pauseMilliseconds = 5
+    /// All test clients share this znode, because servers keep metrics for each name below the root.
+    private static let path: Path = "/aviary-probe"
     private let state = Mutex(ProbeTimeline(at: MonotonicClock.seconds()))
     private let task: Mutex<Task<Void, Never>?> = Mutex(nil)
     private let thread = OwnThread("test client")
@@ -149,33 +152,40 @@ final class ClientProbe: Sendable {
 
     /// Writes until the session ends; returns whether to open another session.
     private func write(_ session: VerifiedSession) async -> Bool {
-        var node: CreatedZnode?
         var client: ZooKeeperClient?
         do throws(ZooKeeperError) {
-            let granted = try await session.connected(
-                within: .seconds(6))
+            let granted = try await session.connected(within: .seconds(6))
+            try await Self.write(by: granted)
             client = granted
-            node = try await granted.create(
-                "/aviary-probe-", data: [], mode: .ephemeralSequential)
+            state.withLock { $0.succeeded(at: MonotonicClock.seconds()) }
         } catch {
             if error.code == .noAuth || error.code == .quotaExceeded {
                 state.withLock { $0.refused() }
             }
         }
-        if node != nil { state.withLock { $0.succeeded(at: MonotonicClock.seconds()) } }
-        while let node, let client, !state.withLock({ $0.isOver }) {
+        while let client, !state.withLock({ $0.isOver }) {
             do {
-                try await client.setData(node.path, data: [])
+                try await Self.write(by: client)
                 state.withLock { $0.succeeded(at: MonotonicClock.seconds()) }
             } catch {
-                let isLost = error.code == .sessionExpired || error.code == .noNode
+                let isLost = error.code == .sessionExpired
                 state.withLock { $0.failed(isSessionLost: isLost) }
                 if isLost || error.code.isRefusedLogin { break }
             }
             await thread.sleep(milliseconds: ClientProbe.pauseMilliseconds)
         }
         await session.close()
-        if node == nil { await thread.sleep(milliseconds: ClientProbe.pauseMilliseconds) }
+        if client == nil { await thread.sleep(milliseconds: ClientProbe.pauseMilliseconds) }
         return !state.withLock { $0.isOver }
+    }
+
+    /// Makes one write.
+    ///
+    /// The znode goes when the session of its creator ends.
+    private static func write(by client: ZooKeeperClient) async throws(ZooKeeperError) {
+        do { try await client.setData(path, data: []) } catch {
+            guard error.code == .noNode else { throw error }
+            _ = try await client.create(path, data: [], mode: .ephemeral)
+        }
     }
 }
