@@ -112,8 +112,12 @@ extension POSIXFileSystem: PrivateFileSystem {
         do { try Files.makeDirectory(path, mode: 0o700) } catch {
             if error != .exists { throw failure(error, path) }
             guard let mode = FileStatus(path)?.mode, mode & 0o007 != 0 else { return }
-            // The folder of another user is that user's choice.
-            try? Files.setMode(mode & ~0o007, of: path)
+            do { try Files.setMode(mode & ~0o007, of: path) } catch {
+                // The folder of another user is that user's choice.
+                guard error != .notPermitted else { return }
+                throw StorageError(
+                    .permission, "cannot be closed to other users (\(error))", path: path)
+            }
         }
     }
 
