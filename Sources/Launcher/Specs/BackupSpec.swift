@@ -45,6 +45,22 @@ package struct BackupSpec: Equatable, Sendable {
         text.flatMap { DurationText.milliseconds($0, bareUnit: nil) }
     }
 
+    /// The milliseconds between two streams; nil for one endless stream.
+    package var interval: Int64? { Self.milliseconds(rotate) ?? Self.usualInterval(of: command) }
+
+    /// The programs for object stores, which store a stream only when it ends.
+    private static let uploaders: Set<Substring> = [
+        "rclone", "aws", "s3cmd", "s5cmd", "mc", "mcli", "gsutil", "gcloud", "az", "azcopy", "b2",
+        "oci", "restic", "borg", "kopia", "curl",
+    ]
+
+    /// Returns the milliseconds between two streams of a command without `rotate`.
+    package static func usualInterval(of command: String?) -> Int64? {
+        let words = command?.split { $0.isWhitespace || "|;&('\"".contains($0) } ?? []
+        let names = words.compactMap { $0.split(separator: "/").last }
+        return uploaders.isDisjoint(with: names) ? nil : 300_000
+    }
+
     /// Returns the changes without the text of a command, which may hold a password.
     package static func differences(_ old: BackupSpec?, _ new: BackupSpec?) -> [SpecDifference] {
         if old != nil, new == nil {

@@ -48,7 +48,7 @@ package final class Backup {
     private let trial: TrialRestore
     /// Gets each status, and the time up to which the folder and the command have everything.
     var report: ((BackupStatus, Int64?) -> Void)?
-    private var stream: StreamRun?
+    private(set) var stream: StreamRun?
     private var need: SnapshotNeed
     /// How far an earlier run has come; nil if the backup is new.
     private let former: BackupEnd?
@@ -101,9 +101,6 @@ package final class Backup {
 
     /// What describes a container beside the servers; nil if they run elsewhere.
     package var container: NetworkContainer? { ensemble.container }
-
-    /// Whether the command has ended its last stream with success.
-    var isStreamStored: Bool { stream?.isStored == true }
 
     /// Runs until `isOver`, which waits for some time, returns true.
     package func run(until isOver: (Duration) async -> Bool) async throws {
@@ -392,7 +389,7 @@ package final class Backup {
         status.command = stream?.complaint
         status.trial = trial.result
         status.write(in: files.path)
-        let read = stream == nil ? .max : stream?.delivered
-        report?(status, read.flatMap { read in status.complete.map { min($0, read) } })
+        stream?.advance(to: status.complete)
+        report?(status, stream == nil ? status.complete : stream?.delivered)
     }
 }

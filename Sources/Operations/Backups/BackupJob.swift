@@ -3,6 +3,7 @@ internal import Formats
 package import Messages
 internal import ServerCore
 internal import ServerHosts
+internal import Specs
 internal import Storage
 internal import SystemCalls
 
@@ -51,7 +52,8 @@ package struct BackupJob {
         let folder = directory.map(Files.absolute) ?? TemporaryBackup.newFolder()
         var settings = Backup.Settings()
         settings.command = isSingle ? nil : command
-        (settings.rotate, settings.trial) = (rotate, trial)
+        settings.rotate = rotate ?? BackupSpec.usualInterval(of: command)
+        settings.trial = trial
         // The supervisor would start it again, and each start would trust the command and reset the lag.
         settings.givesUp = report == nil
         // Without a folder of the user, only the stream keeps anything.
@@ -107,11 +109,14 @@ package struct BackupJob {
             TemporaryBackup.removeLeftovers(beside: folder, say: say)
         }
         guard !isSingle else { return removeLeftovers() }
-        defer { isStored = backup.isStreamStored }
+        defer { isStored = backup.stream?.isStored == true }
         try await backup.run { time in
             record.update()
             removeLeftovers()
             return await isOver(time)
+        }
+        if let loss = backup.stream?.loss {
+            throw LauncherError("the last stream was not stored: \(loss)")
         }
     }
 

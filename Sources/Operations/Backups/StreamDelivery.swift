@@ -1,22 +1,25 @@
-/// Decides up to when the command of a backup has everything.
+/// Decides up to when the command of a backup has stored everything.
 ///
-/// A command can read a whole stream and then fail to store it. So after a failure, reading counts only
-/// when the command has proven itself again.
+/// A command can read a whole stream and then fail to store it. So only the successful end of a stream
+/// counts. An endless stream has no such end: reading counts, but after a failure only when the command
+/// has read for long again.
 struct StreamDelivery {
-    /// Milliseconds since 1970; nil before the command has read anything.
+    /// Milliseconds since 1970; nil before the command has stored anything.
     private(set) var time: Int64?
     /// The last failure, until the command has proven itself.
     private(set) var problem: String?
     private var proven: Int64?
 
-    /// Notes that the command has read everything.
-    ///
-    /// `isProven`: it has ended with success, or has read an endless stream for long.
-    mutating func read(at now: Int64, isProven: Bool) {
-        if isProven { problem = nil }
-        guard problem == nil else { return }
-        time = now
-        if isProven || proven == nil { proven = now }
+    /// Notes that the command has stored all writes up to `reach`, if that time is known.
+    mutating func stored(upTo reach: Int64?) {
+        problem = nil
+        if let reach { (time, proven) = (reach, reach) }
+    }
+
+    /// Notes that the command has read an endless stream, with all writes up to `reach`.
+    mutating func read(upTo reach: Int64?) {
+        guard problem == nil, let reach else { return }
+        (time, proven) = (reach, proven ?? reach)
     }
 
     mutating func failed(_ reason: String) { (problem, time) = (reason, proven) }

@@ -26,6 +26,8 @@ final class StreamRun: Sendable {
         var complaint: String?
         var failure: String?
         var delivery = StreamDelivery()
+        /// Up to when the backup's folder has all writes, in milliseconds since 1970.
+        var reach: Int64?
     }
 
     /// How often a command is started that ends soon each time.
@@ -46,6 +48,7 @@ final class StreamRun: Sendable {
     /// The seconds for which the next stream may wait for a change.
     private let idleSeconds = Double(ProcessEnvironment["AVIARY_BACKUP_IDLE_SECONDS"] ?? "") ?? 0
     private let say: @Sendable (String) -> Void
+    private let created = WallClock.milliseconds()
     private let state: Mutex<State> = Mutex(State())
 
     /// Starts the command with the stream of the backup in the folder at `path`.
@@ -76,6 +79,9 @@ final class StreamRun: Sendable {
     /// Up to when the command has everything, in milliseconds since 1970; nil if that is unknown.
     var delivered: Int64? { state.withLock { $0.delivery.time } }
 
+    /// Notes up to when the backup's folder has all writes.
+    func advance(to reach: Int64?) { state.withLock { $0.reach = reach } }
+
     /// Which files the command still needs; nil if it needs none yet.
     var position: KeepRule.Position? { state.withLock { $0.position } }
     /// What the user should know about the command; nil if it reads.
@@ -88,6 +94,9 @@ final class StreamRun: Sendable {
     var failure: String? { state.withLock { $0.failure } }
     /// Whether the command has ended and does not start again.
     var isOver: Bool { state.withLock { $0.isOver } }
+
+    /// Why the command has not stored its last stream; nil if it has.
+    var loss: String? { state.withLock { $0.delivery.problem } }
 
     /// Whether the command has ended, and has stored everything.
     var isStored: Bool { state.withLock { $0.isOver && $0.delivery.problem == nil } }
@@ -179,7 +188,7 @@ final class StreamRun: Sendable {
         let begun = MonotonicClock.seconds()
         while interruption == nil {
             // What the backup has when it is stopped still belongs to the stream.
-            let isLast = isStopped
+            let (isLast, reach) = state.withLock { ($0.isStopped, $0.reach) }
             let bytes: [UInt8]
             do throws(StorageError) { bytes = try stream.next(now: StreamRun.now) } catch {
                 _ = program.end(seconds: StreamRun.timeout)
@@ -191,12 +200,15 @@ final class StreamRun: Sendable {
             guard bytes.isEmpty else { continue }
             if program.ended() != nil { break }
             let age = MonotonicClock.seconds() - begun
-            if stream.position != nil, stream.damage == nil {
-                let isProven = rotate == nil && age > StreamRun.soundSeconds
-                state.withLock { $0.delivery.read(at: StreamRun.now, isProven: isProven) }
+            let whole = stream.damage == nil ? reach : nil
+            if rotate == nil, stream.position != nil, stream.damage == nil {
+                state.withLock {
+                    age > StreamRun.soundSeconds
+                        ? $0.delivery.stored(upTo: reach) : $0.delivery.read(upTo: reach)
+                }
             }
-            if isLast || Int64(age * 1000) >= rotate ?? .max {
-                let problem = finish(&program, at: stream.position, isLast: isLast)
+            if isLast || Int64(age * 1000) >= duration(reaching: whole) {
+                let problem = finish(&program, at: stream.position, reach: whole, isLast: isLast)
                 if problem == nil, !isLast { awaitChange(after: &stream) }
                 return problem
             }
@@ -208,17 +220,29 @@ final class StreamRun: Sendable {
         return reason ?? "the command ended \(ending?.text ?? "not at all")"
     }
 
+    /// Returns after how many milliseconds the present stream ends.
+    ///
+    /// The first one with the present data ends at once, and so does one after a failure: only that shows
+    /// whether the command works. It lasts a second, so that the next one gets another name.
+    private func duration(reaching reach: Int64?) -> Int64 {
+        guard let rotate else { return .max }
+        let isProven = state.withLock {
+            $0.delivery.problem == nil && $0.delivery.time ?? 0 >= created
+        }
+        return isProven || reach ?? 0 < created ? rotate : min(rotate, 1000)
+    }
+
     /// Waits while the stream that the command has stored is still the whole backup.
     private func awaitChange(after stream: inout BackupStream) {
         let end = MonotonicClock.seconds() + idleSeconds
         while interruption == nil, MonotonicClock.seconds() < end {
-            let isLast = isStopped
-            let time = StreamRun.now
-            guard (try? stream.next(now: time))?.isEmpty == true, stream.damage == nil else {
+            let (isLast, reach) = state.withLock { ($0.isStopped, $0.reach) }
+            guard (try? stream.next(now: StreamRun.now))?.isEmpty == true, stream.damage == nil
+            else {
                 return
             }
             state.withLock { state in
-                state.delivery.read(at: time, isProven: true)
+                state.delivery.stored(upTo: reach)
                 state.isRotated = !isLast
             }
             if isLast { return }
@@ -228,9 +252,9 @@ final class StreamRun: Sendable {
 
     /// Ends a stream; returns why the command has not stored it, or nil.
     private func finish(
-        _ program: inout StreamCommand, at position: KeepRule.Position?, isLast: Bool
+        _ program: inout StreamCommand, at position: KeepRule.Position?, reach: Int64?, isLast: Bool
     ) -> String? {
-        let (time, timeout) = (StreamRun.now, StreamRun.timeout)
+        let timeout = StreamRun.timeout
         _ = send(TarHeader.end, to: program)
         let ending = isLast ? program.finish(seconds: timeout) : program.end(seconds: timeout)
         guard ending == .exited(status: 0) else {
@@ -240,7 +264,7 @@ final class StreamRun: Sendable {
             state.isRotated = !isLast
             guard let position, state.interruption == nil else { return }
             state.position = position
-            state.delivery.read(at: time, isProven: true)
+            state.delivery.stored(upTo: reach)
         }
         return nil
     }

@@ -48,14 +48,23 @@ func `a wrong key is refused`(value: String, words: String) {
     #expect(due(305..<400, nil).isEmpty)
 }
 
+@Test func `only a command for an object store gets a new stream by default`() {
+    let uploads = [
+        "rclone rcat s:b/x", "zstd | /usr/bin/aws s3 cp - s3://b/x", "sh -c 'mc pipe b/x'",
+    ]
+    #expect(uploads.allSatisfy { BackupSpec.usualInterval(of: $0) == 300_000 })
+    let files = ["cat > all.tar", "zstd > /mnt/aws.tar.zst", "tar -x -C /copy"]
+    #expect(files.allSatisfy { BackupSpec.usualInterval(of: $0) == nil })
+}
+
 @Test func `a command that reads and then fails has delivered nothing`() {
     var delivery = StreamDelivery()
-    delivery.read(at: 1, isProven: true)
-    delivery.read(at: 2, isProven: false)
+    delivery.stored(upTo: 1)
+    delivery.read(upTo: 2)
     #expect(delivery.time == 2)
     delivery.failed("no bucket")
-    delivery.read(at: 3, isProven: false)
+    delivery.read(upTo: 3)
     #expect(delivery.time == 1)
-    delivery.read(at: 4, isProven: true)
+    delivery.stored(upTo: 4)
     #expect(delivery.time == 4 && delivery.problem == nil)
 }

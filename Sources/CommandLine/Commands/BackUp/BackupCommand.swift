@@ -39,7 +39,7 @@ struct BackupCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help:
-            "Close the stream after this time, and start the command again with a whole new one: 10m.",
+            "Close the stream after this time, and start the command again with a whole new one: 10m. Default: 5m for rclone and similar programs.",
         transform: { try KeepTime($0) })
     var rotate: KeepTime?
 

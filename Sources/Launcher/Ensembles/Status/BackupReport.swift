@@ -75,12 +75,18 @@ package struct BackupReport: Equatable, Sendable {
     /// When it has done that; nil if there is no file.
     package var written: Int64?
 
+    /// The milliseconds between two streams of the command; 0 if it gets one endless stream.
+    package var interval: Int64 = 0
+
     package init(folder: String?, at time: Int64) {
         (self.folder, self.time, begun) = (folder, time, time)
     }
 
     /// Milliseconds by which the backup is behind; nil if it has nothing.
     package var lag: Int64? { complete.map { max(0, time - $0) } }
+
+    /// The part of the lag that the time between two streams does not explain.
+    package var delay: Int64? { lag.map { max(0, $0 - interval) } }
 
     /// The content of the file.
     package var file: JSONValue {
@@ -154,10 +160,10 @@ extension ManagedEnsemble {
             return own
         }
         var report = BackupReport(folder: site?.folder ?? own.folder, at: own.time)
-        report.elsewhere = machine
+        (report.elsewhere, report.interval) = (machine, own.interval)
         guard let note = backupNote else { return report }
         report.complete = note.complete
-        report.isRunning = supervisor != nil || own.time - note.complete < 10_000
+        report.isRunning = supervisor != nil || report.delay ?? 0 < 10_000
         if note.tried > 0 { report.trial = TrialResult(time: note.tried) }
         if !note.hasPassed { report.trial?.problem = "its log on \(machine) has the reason" }
         return report
@@ -167,6 +173,7 @@ extension ManagedEnsemble {
     package var ownBackupReport: BackupReport? {
         guard let backup = state.spec?.backup else { return nil }
         var report = BackupReport(folder: backup.folder, at: WallClock.milliseconds())
+        report.interval = backup.interval ?? 0
         report.pid = BackupReport.process(in: folder)
         report.isRunning = report.pid != nil
         // What another folder has says nothing about this one.

@@ -136,7 +136,12 @@ extension SpecForm {
         ("folder", text.means("On the machine of the active supervisor.")),
         ("command", text.means("Reads the backup as a tar stream.")),
         ("keep", text.means("How far back the folder reaches, such as 7d. Default: no limit.")),
-        ("rotate", text.means("After this time the stream ends, and the command starts again.")),
+        (
+            "rotate",
+            text.means(
+                "After this time the stream ends, and the command starts again. Default: 5m for rclone and similar programs."
+            )
+        ),
         ("trial", text.means("The time between two trial restores.", default: "1h")),
     ])
     static let tls = map([
