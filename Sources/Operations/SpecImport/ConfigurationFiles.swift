@@ -35,7 +35,7 @@ extension EnsembleImport {
                 configuration: ServerConfiguration.parse($0.settings, file: $0.path).configuration,
                 membership: try Membership(text: Array($0.members.utf8)))
         }
-        return try ConfigurationImport.run(name: name, files: files)
+        return try ConfigurationImport.run(name: name, files: files).checked()
     }
 
     private static func file(at path: String) throws -> String {

@@ -29,12 +29,12 @@ struct ConfigurationImport {
         self.files = files
     }
 
-    /// Returns the import; throws if the files make no valid spec.
+    /// Returns the import; throws if the files contradict each other.
     static func run(
         name: String, files: [ConfigurationFile]
     ) throws(LauncherError) -> EnsembleImport {
         var work = ConfigurationImport(name: name, files: files)
-        return try work.run().checked()
+        return try work.run()
     }
 
     private mutating func run() throws(LauncherError) -> EnsembleImport {
@@ -59,6 +59,7 @@ struct ConfigurationImport {
         let spec = EnsembleSpec(
             name: name, runtime: .external, config: common, servers: servers)
         var result = EnsembleImport(spec: spec, notes: notes)
+        result.multiHomed = membership.members.filter { !$0.further.isEmpty }.map(\.id)
         let portless = membership.members.filter { $0.client == nil }.map { Int($0.id.rawValue) }
         result.guessed = Set(portless).subtracting(files.compactMap(\.id))
         return result

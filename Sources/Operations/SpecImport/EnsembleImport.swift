@@ -19,6 +19,9 @@ package struct EnsembleImport: Equatable, Sendable {
     /// The servers that have got the client port of another server's zoo.cfg.
     package var guessed: Set<Int> = []
 
+    /// The members with further addresses, of which the spec has only the first.
+    var multiHomed: [ServerID] = []
+
     package init(spec: EnsembleSpec, notes: [Message] = []) {
         self.spec = spec
         self.notes = notes
@@ -34,11 +37,6 @@ package struct EnsembleImport: Equatable, Sendable {
     ) throws(LauncherError) -> [ServerSpec] {
         var servers: [ServerSpec] = []
         for member in membership.members {
-            guard member.further.isEmpty else {
-                throw LauncherError(
-                    .wrong,
-                    "server.\(member.id) has several addresses, but a spec allows only one")
-            }
             var client = member.client.map { Int($0.port) }
             if client == nil { client = try clientPort(member) }
             let id = Int(member.id.rawValue)
@@ -67,8 +65,14 @@ package struct EnsembleImport: Equatable, Sendable {
 
     /// Returns the import, after checking that its text can be read again.
     ///
+    /// Commands that only look do without this, because servers accept more than a spec can say.
+    ///
     /// - Throws: an error that lists the values that a spec cannot express.
-    func checked() throws(LauncherError) -> EnsembleImport {
+    package func checked() throws(LauncherError) -> EnsembleImport {
+        if let id = multiHomed.first {
+            throw LauncherError(
+                .wrong, "server.\(id) has several addresses, but a spec allows only one")
+        }
         let (read, problems) = SpecParser.parse(
             spec.yaml, file: "the import", defaultName: spec.name)
         var result = self

@@ -49,6 +49,10 @@ package struct ExistingServers {
 
     /// Returns a spec of the servers, with notes about what it cannot express.
     package func imported(as name: String) async throws -> EnsembleImport {
+        try await read(as: name).checked()
+    }
+
+    private func read(as name: String) async throws -> EnsembleImport {
         guard isLive else {
             return try EnsembleImport.configurations(
                 sources.map { $0 == "-" ? $0 : Files.absolute($0) }, name: name)
@@ -70,17 +74,18 @@ package struct ExistingServers {
         }
         let found = try await ExistingServers(
             sources: [word], credential: credential, areAddresses: true
-        ).imported(as: "imported")
-        var spec = found.spec
+        ).read(as: "imported")
+        var spec = try asTyped ? found.spec : found.checked().spec
         spec.name = word
         guard asTyped else { return spec }
         let published = spec.servers.map {
             ProbeAddress(host: spec.clientHost(of: $0), port: $0.ports.client)
         }
         for (index, answer) in Probe.ask(["srvr"], published).enumerated() {
-            guard answer[0].failure != nil, let typed = found.named[spec.servers[index].id] else {
-                continue
-            }
+            let server = found.spec.servers[index]
+            guard answer[0].failure != nil || found.spec.sharesClientAddress(server),
+                let typed = found.named[server.id]
+            else { continue }
             spec.servers[index].clientHost = typed.host
             spec.servers[index].ports.client = typed.port
         }

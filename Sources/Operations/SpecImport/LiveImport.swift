@@ -79,7 +79,8 @@ extension EnsembleImport {
                     + "the client ports of all servers: HOST:PORT,HOST:PORT")
         }
         let spec = EnsembleSpec(name: name, runtime: .external, config: [], servers: servers)
-        var result = try EnsembleImport(spec: spec).checked()
+        var result = EnsembleImport(spec: spec)
+        result.multiHomed = membership.members.filter { !$0.further.isEmpty }.map(\.id)
         if found.count == 1, found[0].isDoubtful, membership.members.count > 1 {
             result.notes.append(
                 "only the leader at \(found[0].address) has told the members, and Apache ZooKeeper's "

@@ -18,7 +18,7 @@ private func run(_ files: [(name: String, text: Data)], _ named: String) throws 
     for (name, text) in files { try text.write(to: URL(filePath: folder + "/" + name)) }
     do {
         return (
-            try EnsembleImport.configurations([folder + named], name: "imported"), ""
+            try EnsembleImport.configurations([folder + named], name: "imported").checked(), ""
         )
     } catch { return (nil, String(describing: error)) }
 }

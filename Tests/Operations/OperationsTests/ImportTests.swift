@@ -32,7 +32,7 @@ private final class Folder {
     }
 
     func run(_ names: [String]) throws -> EnsembleImport {
-        try EnsembleImport.configurations(names.map { "\(path)/\($0)" }, name: "imported")
+        try EnsembleImport.configurations(names.map { "\(path)/\($0)" }, name: "imported").checked()
     }
 }
 

@@ -51,7 +51,7 @@ struct ScaleCommand: AsyncParsableCommand {
                 "the members follow the replicas: kubectl scale statefulset/\(pod.set) --replicas \(count)"
             )
         }
-        let present = try own.spec()
+        let present = try own.spec(forChange: true)
         guard let shared = SharedVolume(), let first = present.servers.first(where: { $0.id == 1 }),
             first.host.hasSuffix("1")
         else {
@@ -86,7 +86,7 @@ struct ScaleCommand: AsyncParsableCommand {
         let names = dead.map(\.host).joined(separator: " ")
         throw LauncherError(
             "healthy servers would leave while these do not serve: \(names). Nothing was changed. Type: "
-                + "docker compose up -d --wait \(names); then the same again. To go on all the same, add --accept-outage"
+                + "docker compose up -d --wait \(names); then repeat your command. To go on all the same, add --accept-outage"
         )
     }
 }

@@ -100,14 +100,14 @@ struct ConfiguredServer {
     }
 
     /// Returns its members from its files, so that no quorum is needed.
-    func spec() throws -> EnsembleSpec {
+    func spec(forChange: Bool = false) throws -> EnsembleSpec {
         try Pod.current?.requireOwnMembers()
         let name = Pod.current?.set ?? "zookeeper"
         if let secure = access.membersAtTLSPorts {
             return EnsembleSpec(name: name, runtime: .external, config: [], servers: secure)
         }
         let found = try EnsembleImport.configurations([configuration], name: name, needsIDs: false)
-        var spec = found.spec
+        var spec = try forChange ? found.checked().spec : found.spec
         spec.runtime = .external
         for index in spec.servers.indices {
             spec.servers[index].isClientPortGuessed = found.guessed.contains(spec.servers[index].id)

@@ -27,7 +27,7 @@ struct EnsembleHandle {
             spec = try await ExistingServers.running(
                 at: word, credential: credential, asTyped: !forChange)
         case .server(let server):
-            spec = try server.spec()
+            spec = try server.spec(forChange: forChange)
             ClientSecurity.ofEnvironment = server.securityOfMembers
         }
     }
