@@ -1,8 +1,13 @@
 import Configuration
 package import Formats
-import Messages
+package import Messages
 
 // The formats of a plan: text for people, and JSON.
+
+extension Message {
+    /// The advice of an obstacle as a sentence; it begins with a command, or is a sentence already.
+    package var asNextStep: Message { plainText.hasPrefix("aviary ") ? "Type: \(self)" : self }
+}
 
 extension ChangePlan {
     /// Returns the plan as text for people.
@@ -28,7 +33,8 @@ extension ChangePlan {
         if let cost { lines += ["", cost] }
         if let obstacle {
             lines += [
-                "", "The plan ends here: \(obstacle.reason). Type: \(obstacle.advice.plainText)",
+                "",
+                "The plan ends here: \(obstacle.reason). \(obstacle.advice.asNextStep.plainText)",
             ]
         }
         return lines.joined(separator: "\n")

@@ -105,8 +105,8 @@ extension ChangePlanner {
             return .blocked(
                 reason: "to \(step.text) would move too many servers at once: clients would wait",
                 advice:
-                    "\(run: .apply, "SPEC") with one moved server at a time; or, to let "
-                    ++ "clients wait, the same again with --accept-outage")
+                    "\(run: .apply, "SPEC") with one moved server at a time. To let "
+                    ++ "clients wait, repeat your command with --accept-outage")
         }
         return .step(step)
     }

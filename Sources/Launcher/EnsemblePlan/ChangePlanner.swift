@@ -88,7 +88,7 @@ package struct ChangePlanner: Sendable {
         guard view.server(id)?.isPaused ?? false else { return .step(.awaitSync(id)) }
         return .blocked(
             reason: "server \(id) is paused, so it cannot catch up with the leader",
-            advice: "\(run: .resume, id), and then the same again")
+            advice: "\(run: .resume, id), and then repeat your command")
     }
 
     // MARK: 2. Make the operator's credential known
@@ -100,7 +100,7 @@ package struct ChangePlanner: Sendable {
         guard case .blocked(let reason, _) = decision else { return decision }
         return .blocked(
             reason: reason + ". It needs the restart to learn the administrator's new password",
-            advice: "the same again with --accept-outage")
+            advice: "To let clients wait, repeat your command with --accept-outage")
     }
 
     // MARK: 3. Stop the servers that have left
@@ -184,7 +184,7 @@ package struct ChangePlanner: Sendable {
             return .blocked(
                 reason: "server \(id) is the last participant",
                 advice:
-                    "\(run: .add), then the same again; or remove the ensemble: "
+                    "\(run: .add), then repeat your command; or remove the ensemble: "
                     ++ "\(run: .down, "--purge")")
         }
         let margin = QuorumMargin(next, synced: view.synced)
@@ -204,7 +204,7 @@ package struct ChangePlanner: Sendable {
         guard !next.voters.isEmpty else {
             return .blocked(
                 reason: "server \(id) is the last participant",
-                advice: "\(run: .add), and then the same again")
+                advice: "\(run: .add), and then repeat your command")
         }
         if let other = next.members.first(where: { $0.id != id && $0.collides(with: wanted) }) {
             return .blocked(
@@ -228,7 +228,7 @@ package struct ChangePlanner: Sendable {
         else { return nil }
         return .blocked(
             reason: "the address of server \(waiting.id) belongs to another member",
-            advice: "give it other ports in the spec")
+            advice: "Give it other ports in the spec")
     }
 
     private func restart() -> ChangeDecision? { restart { _ in true } }
@@ -265,8 +265,8 @@ package struct ChangePlanner: Sendable {
                 view.servers.contains(where: \.isElsewhere)
                 ? ""
                 : goal.canScale
-                    ? "\(run: .scale, "3"), and then the same again; or, "
-                    : "\(run: .apply, "SPEC") with three servers, and then the same again; or, "
+                    ? "\(run: .scale, "3"), and then repeat your command. "
+                    : "\(run: .apply, "SPEC") with three servers, and then repeat your command. "
             return .blocked(
                 reason: committed.voters.count == 1
                     ? "server \(committed.voters[0]) is the only voting server: clients would wait "
@@ -274,7 +274,7 @@ package struct ChangePlanner: Sendable {
                     : "there are only 2 voting servers, and both are needed: clients would wait "
                         + "while you \(step.text)",
                 advice:
-                    "\(growth)to let clients wait, the same again with --accept-outage")
+                    "\(growth)To let clients wait, repeat your command with --accept-outage")
         }
         let stopped = view.servers.filter(goal.leaves).map { String($0.id.rawValue) }
         guard stopped.isEmpty else {
@@ -284,13 +284,13 @@ package struct ChangePlanner: Sendable {
                     "to \(step.text) would leave too few servers for clients while server \(ids) "
                     + "is stopped: \(margin.text)",
                 advice: goal.absent.isEmpty
-                    ? "\(run: .start, ids), and then the same again"
-                    : "\(run: .doctor), which says how to bring it back; then the same again")
+                    ? "\(run: .start, ids), and then repeat your command"
+                    : "\(run: .doctor), which says how to bring it back; then repeat your command")
         }
         return .blocked(
             reason: "to \(step.text) would leave too few servers for clients: \(margin.text)",
             advice:
-                "\(run: .status), and start the servers that are missing; or, to let "
-                ++ "clients wait, the same again with --accept-outage")
+                "\(run: .status), and start the servers that are missing. To let "
+                ++ "clients wait, repeat your command with --accept-outage")
     }
 }

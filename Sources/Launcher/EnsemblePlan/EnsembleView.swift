@@ -181,8 +181,6 @@ package struct ChangeGoal: Equatable, Sendable {
     /// Allows steps that interrupt service for clients, because the ensemble has too few
     /// participants.
     package var isOutageAccepted: Bool
-    /// Keeps servers stopped that an operator stopped on purpose.
-    package var leavesStopped = false
     /// Members that are away, and for which the change does not wait.
     package var absent: Set<ServerID> = []
     /// Whether `scale` can add servers; on other hosts only a spec can.
@@ -200,8 +198,7 @@ package struct ChangeGoal: Equatable, Sendable {
 
     /// Whether the change keeps this server stopped.
     package func leaves(_ server: ObservedServer) -> Bool {
-        leavesStopped && server.isStoppedOnPurpose && !server.isRunning
-            || absent.contains(server.id)
+        server.isStoppedOnPurpose && !server.isRunning || absent.contains(server.id)
     }
 
     /// Returns the goal with the client addresses of the committed members.

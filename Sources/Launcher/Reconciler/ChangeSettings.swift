@@ -16,8 +16,6 @@ package struct ChangeSettings {
     package var isInterrupted: () -> Bool = { false }
     /// The successor of a leader that loses its vote, if that leader lets the launcher name one.
     package var successor: ServerID?
-    /// Keeps servers stopped that an operator stopped on purpose.
-    package var leavesStopped = false
     /// Members that are away, and for which the change does not wait.
     package var absent: Set<ServerID> = []
     /// Whether the desired state differs from the record, even if no server must do anything for it.

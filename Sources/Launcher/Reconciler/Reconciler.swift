@@ -1,6 +1,7 @@
 // One pass: observe the ensemble, let the planner choose a step, perform it.
 
 package import AviaryRecords
+import Configuration
 package import EnsemblePlan
 import Messages
 
@@ -58,7 +59,6 @@ package final class Reconciler {
         (self.runtime, self.store, self.session) = (runtime, store, session)
         (self.clock, self.settings) = (clock, settings)
         goal = ChangeGoal(members: members, isOutageAccepted: settings.isOutageAccepted)
-        goal.leavesStopped = settings.leavesStopped
         goal.absent = settings.absent
     }
 
@@ -230,7 +230,9 @@ package final class Reconciler {
         if awaited?.step != step {
             if let awaited { settings.tell(.ended(awaited.step, seconds: begun - awaited.since)) }
             let isLed = view.committed != nil && view.leader != nil
-            let margin = isLed ? ChangePlan.margin(of: step, view) : nil
+            // A server that is slow to answer would make a wait look like the loss of the quorum.
+            var margin = isLed ? ChangePlan.margin(of: step, view) : nil
+            if case .awaitSync = step, margin?.mayFail == nil { margin = nil }
             settings.tell(.began(step, margin, view.reasons(for: step)))
             awaited = (step, begun)
             stepCount += 1

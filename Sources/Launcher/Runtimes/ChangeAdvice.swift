@@ -33,7 +33,8 @@ protocol ChangeAdvice {
 extension ChangeAdvice {
     /// Returns the error for something that fails because the servers refuse the launcher's login.
     func loginRefused(_ what: String) -> LauncherError {
-        LauncherError(.failed, "\(what): \(RefusedLogin.reason). Type: \(loginAdvice)" as Message)
+        LauncherError(
+            .failed, "\(what): \(RefusedLogin.reason). \(loginAdvice.asNextStep)" as Message)
     }
 
     /// Returns the error for the user.
@@ -42,7 +43,8 @@ extension ChangeAdvice {
         case .interrupted: LauncherError(.interrupted, "interrupted")
         case .blocked(let reason, let advice, let hasBegun):
             LauncherError(
-                ("\(reason). \(hasBegun ? "" : "Nothing was changed. ")Type: \(advice)" as Message)
+                ("\(reason). \(hasBegun ? "" : "Nothing was changed. ")\(advice.asNextStep)"
+                    as Message)
                     .followed(by: leftover))
         case .stranger(let id):
             LauncherError(
@@ -125,7 +127,7 @@ extension ChangeFailure.Limit {
 
 extension ChangeFailure {
     static let overrideAdvice: Message =
-        ". If only this machine is shut out, and that is meant: the same with --no-client-check"
+        ". If only this machine is shut out, and that is meant, repeat your command with --no-client-check"
 
     /// The server that is up to date, but serves no new clients.
     var shutOut: ServerID? {

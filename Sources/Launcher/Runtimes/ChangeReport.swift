@@ -16,6 +16,13 @@ package struct ChangeReport: Sendable {
     package var failure: Message?
 }
 
+extension ChangeReport {
+    /// Creates the report of a change that was complete before it began.
+    package init(nothingDoneAt version: Int64) {
+        self.init(stepCount: 0, seconds: 0, version: version, probe: ProbeReport())
+    }
+}
+
 /// The error for an interrupted change; the ensemble is as healthy as between any two steps.
 package struct ChangeInterrupted: Error, Sendable {
     /// What the test client measured until the interruption.

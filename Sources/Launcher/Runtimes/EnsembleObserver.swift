@@ -48,6 +48,10 @@ struct EnsembleObserver {
             servers: all.indices.map { index in
                 let (place, summary) = (all[index], summaries[index])
                 var server = place.observed(pid: pids[index])
+                // A host that is switched off cannot show its mark.
+                if state.holds[place.id] == .stopped, !server.isRunning {
+                    server.isStoppedOnPurpose = true
+                }
                 server.mode = server.isRunning ? .init(summary) : nil
                 let figures = answers[index].figures
                 server.connections = figures.count("zk_application_connections")

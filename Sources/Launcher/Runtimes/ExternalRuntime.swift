@@ -189,7 +189,7 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
         }
         let advice: Message =
             code == .noAuth
-            ? "the same again with that file"
+            ? "Repeat your command with that file"
             : "\(run: .roll, specFile), after you have set reconfigEnabled=true in each zoo.cfg"
         return ChangePlan.Obstacle(reason: reason, advice: advice)
     }
@@ -206,7 +206,7 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
             if let shown, shown != "\(member.id)" {
                 return ChangePlan.Obstacle(
                     reason: "the server at \(place.text) has the id \(shown), not \(member.id)",
-                    advice: "the same again, after you have corrected its myid")
+                    advice: "Correct its myid, and repeat your command")
             }
             checked.insert(member.id)
             tell(
@@ -289,7 +289,7 @@ final class ExternalRuntime: ChangeRuntime, EnsembleStore {
 
 extension ExternalRuntime: ChangeAdvice {
     var status: Message { "\(run: .status, specFile)" }
-    var loginAdvice: Message { "the same again, after you restarted the servers without that key" }
+    var loginAdvice: Message { "Restart the servers without that key, and repeat your command" }
     var leftover: Message { "" }
     var whyUnknown: Message? { EnsembleStatus.external(desired).whyUnknown }
 

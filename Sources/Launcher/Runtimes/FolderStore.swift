@@ -44,7 +44,7 @@ final class FolderStore: EnsembleStore {
             throw LauncherError(
                 .failed,
                 "\(folder.name) was started by an older release, which could not change "
-                    ++ "members. Type: \(run: .down), then \(run: .up), then the same again")
+                    ++ "members. Type: \(run: .down), then \(run: .up), then repeat your command")
         }
         self.folder = folder
         self.credential = credential

@@ -47,7 +47,7 @@ extension HostedRuntime: ChangeAdvice {
         }
         let paused = ((try? ensemble().servers) ?? []).filter(\.isPaused)
         guard !paused.isEmpty else { return "\(run: .status), and \(run: .logs)" }
-        return "\(Remedy(.resume, paused.map { String($0.server.id) })); then the same again"
+        return "\(Remedy(.resume, paused.map { String($0.server.id) })); then repeat your command"
     }
 
     func refused(_ code: ErrorCode, _ step: ChangeStep) -> LauncherError {
@@ -56,7 +56,7 @@ extension HostedRuntime: ChangeAdvice {
             case .noAuth where store.isCredentialNew:
                 "the administrator's password in \(folder.path) is missing. Type: "
                     ++ "\(store.state.credentialRemedy), which makes a new one and restarts each server "
-                    ++ "with its digest; then the same again"
+                    ++ "with its digest; then repeat your command"
             case .noAuth:
                 "the servers do not accept the administrator's password in \(folder.path). "
                     ++ "Type: \(run: .down), then \(run: .up)"

@@ -185,11 +185,6 @@ final class HostedRuntime: ChangeRuntime {
                 "server \(id) is a member, but aviary has no files of it. Start it on its "
                     ++ "own host, or remove it: \(run: .remove, id)")
         }
-        if server.isStoppedOnPurpose {
-            store.tell(
-                "server \(id) was stopped, and starts again: all members that stay must be up to "
-                    ++ "date before anything is changed")
-        }
         do {
             if let joining {
                 for aside in try server.putAsideRemovedData(of: store.state.identity) {
@@ -218,7 +213,7 @@ final class HostedRuntime: ChangeRuntime {
 
     func restart(_ id: ServerID, _ view: EnsembleView) throws -> StepOutcome {
         var ensemble = try ensemble()
-        try files(of: id)?.requireProgram()
+        try ensemble.requireRestartable(id.number)
         try ensemble.stop([id.number], restarting: true)
         do {
             if try ensemble.start(id.number) { return .done }

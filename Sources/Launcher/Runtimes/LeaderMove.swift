@@ -132,7 +132,7 @@ package final class LeaderMove {
         throw LauncherError(
             .failed,
             "server \(id) does not lead yet: it is too far behind the leader. Type: "
-                ++ "\(runtime.status), and then the same again")
+                ++ "\(runtime.status), and then repeat your command")
     }
 
     /// Makes the leader an observer and then a participant again, at most once for each
@@ -245,7 +245,7 @@ package final class LeaderMove {
         return LauncherError(
             .failed,
             "\(leader)server \(id)\(place) is not up to date \(limit). "
-                ++ "\(remedy); then the same again: "
+                ++ "\(remedy); then repeat your command: "
                 ++ "\(run: .leaderMove, id, folder == nil ? settings.specFile : "")")
     }
 

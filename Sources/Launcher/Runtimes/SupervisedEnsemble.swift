@@ -56,6 +56,7 @@ package final class SupervisedEnsemble: SupervisedServers {
                 if !pending.isEmpty, running.contains(where: \.pendingChanges.isEmpty) {
                     guard ensemble.status().quorum(without: [id]).mayFail != nil else { continue }
                     absentees.remove(id)
+                    try ensemble.requireRestartable(id)
                     tell(
                         "server \(id) is back with old settings, and restarts with the present ones"
                     )

@@ -68,6 +68,34 @@ extension EnsembleSpec {
             || runtime == .process && servers.allSatisfy { HostName.isLoopback($0.host) }
     }
 
+    /// Whether this is a pseudo-cluster that serves only its own machine, and has no supervisor.
+    package var isForExperiments: Bool {
+        isOfThisMachineAlone && !isSupervised
+            && servers.allSatisfy { clientAddress(of: $0).map(HostName.isLoopback) ?? false }
+    }
+
+    /// The spec in which members that share a load balancer have their own hosts for clients.
+    package var withOwnClientAddresses: EnsembleSpec {
+        var spec = self
+        for (index, server) in servers.enumerated()
+        where sharesClientAddress(server) && server.clientHost.map(HostName.isLoopback) == false {
+            spec.servers[index].clientHost = nil
+            spec.servers[index].isClientPortGuessed = true
+        }
+        return spec
+    }
+
+    /// Whether this machine would ask for another member at the same address.
+    package func sharesClientAddress(_ server: ServerSpec) -> Bool {
+        func host(_ server: ServerSpec) -> String {
+            let host = clientHost(of: server).lowercased()
+            return host == "localhost" ? "127.0.0.1" : host
+        }
+        return servers.contains {
+            $0.id != server.id && $0.ports.client == server.ports.client && host($0) == host(server)
+        }
+    }
+
     /// Whether every machine of the network can reach the client ports, although the spec does not
     /// ask for it.
     package var isOpenByDefault: Bool {

@@ -1,5 +1,6 @@
 // The differences between two specs of one ensemble.
 
+import Configuration
 import EnsemblePlan
 import Formats
 
@@ -26,6 +27,13 @@ package struct SpecDifference: Equatable, Sendable {
     package var kind: Kind
     /// The difference in words.
     package var text: String
+    /// Whether it concerns who may connect, or what a client may do.
+    package var isAboutAccess = false
+
+    private static let accessKeys = SecurityKeys.closing.union([
+        "listen", "tls", "clientPortAddress", "secureClientPortAddress", "admin.serverAddress",
+        "skipACL",
+    ])
 
     /// Returns the change under the key `image` for containers, which start from an image.
     private static func named(
@@ -79,7 +87,10 @@ package struct SpecDifference: Equatable, Sendable {
                 let isCommon = servers.count == count && count > 1
                 let names = servers.map(String.init).joined(separator: ", ")
                 let owner = isCommon ? "" : "server\(servers.count == 1 ? "" : "s") \(names): "
-                return SpecDifference(kind: kind, text: owner + change.text)
+                return SpecDifference(
+                    kind: kind, text: owner + change.text,
+                    isAboutAccess: accessKeys.contains(change.key.replacing("zookeeper.", with: ""))
+                )
             }
     }
 }

@@ -204,6 +204,6 @@ extension SpecDifference {
             (new == .off
             ? ["applications are turned off"]
             : texts.isEmpty ? ["no application is served"] : texts)
-            .map { SpecDifference(kind: .reach, text: $0) }
+            .map { SpecDifference(kind: .reach, text: $0, isAboutAccess: true) }
     }
 }

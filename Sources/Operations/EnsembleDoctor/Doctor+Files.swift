@@ -13,7 +13,8 @@ extension Doctor {
                     "zoo-cfg-missing", .error, server: server.id,
                     "server \(server.id) has no zoo.cfg",
                     remedy: startAnew([server]) ++ "   # writes it again",
-                    repair: server.isRunning ? nil : .start(server: server.id))
+                    repair: server.isRunning || server.isStoppedOnPurpose
+                        ? nil : .start(server: server.id))
             ]
         }
         return examineText(server) + examineMyID(server) + examineOwnMembers(server)

@@ -114,7 +114,7 @@ extension Doctor {
             findings.append(
                 Finding(
                     "servers-unchecked", .hint,
-                    "the doctor has not checked \(named(facts.atUnknownPorts)): the list of members has no client ports",
+                    "the doctor has not checked \(named(facts.atUnknownPorts)): the list of members has no client address that leads there",
                     remedy:
                         "\(run: .doctor, "HOST:PORT,HOST:PORT,…")   # with the ports of all servers"
                 ))

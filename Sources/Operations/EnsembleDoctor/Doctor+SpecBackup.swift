@@ -6,6 +6,7 @@ package import Ensembles
 import Formats
 package import Messages
 import ServerHosts
+import ServerProbes
 import Specs
 import Supervision
 import SystemCalls
@@ -20,6 +21,7 @@ struct SpecBackupFacts {
     var hasSupervisor = true
     /// Whether the spec has `supervise: false`.
     var forbidsSupervisor = false
+    var isOnlyAttached = false
     /// The word for the spec in a command.
     var spec = "SPEC"
     let folder: EnsembleFolder
@@ -36,7 +38,7 @@ extension Doctor {
             report.elsewhere.map { "on \($0), type: \(run: .doctor)" }
             ?? Message("tail \(ShellWord.quoted(facts.folder.backupLogPath))")
         let text = "the \(report.summary)"
-        let lag = report.lag ?? report.time - report.begun
+        let lag = report.delay ?? report.time - report.begun
         var findings: [Finding] = []
         if let obstacle = facts.obstacle {
             findings.append(obstacle)
@@ -50,7 +52,8 @@ extension Doctor {
         } else if lag > BackupStatus.behindMax || report.hasCommandFailed {
             // Without a problem, a backup that is far behind is copying the data.
             let isStuck = lag > backupLagMax && !report.isCopying && !facts.isExcused
-            let isFailing = report.hasCommandFailed && lag > BackupStatus.behindMax
+            let isFailing =
+                report.hasCommandFailed && report.lag ?? lag > BackupStatus.behindMax
             findings.append(
                 Finding(
                     "backup-behind", isStuck || isFailing ? .error : .warning, text, remedy: log)
@@ -65,7 +68,9 @@ extension Doctor {
     private static func start(_ facts: SpecBackupFacts) -> Message {
         facts.forbidsSupervisor
             ? allowSupervisor(facts.spec)
-            : "\(run: .up, "--detach", "--ensemble", facts.folder.name)"
+            : facts.isOnlyAttached
+                ? "\(run: .supervise, "--detach", "--ensemble", facts.folder.name)"
+                : "\(run: .up, "--detach", "--ensemble", facts.folder.name)"
     }
 
     private static func allowSupervisor(_ spec: String) -> Message {
@@ -81,7 +86,8 @@ extension Doctor {
     /// It waits some seconds for a backup that is starting.
     static func specBackup(of ensemble: ManagedEnsemble) -> [Finding]? {
         guard var facts = SpecBackupFacts(of: ensemble) else { return nil }
-        if facts.report.problem == nil, !facts.report.isRunning || facts.report.lag ?? 0 > 10_000 {
+        if facts.report.problem == nil, !facts.report.isRunning || facts.report.delay ?? 0 > 10_000
+        {
             facts.wait(for: ensemble, seconds: 5) {
                 !$0.isRunning && $0.problem != nil || $0.isGood
             }
@@ -89,22 +95,32 @@ extension Doctor {
         return examine(backup: facts)
     }
 
-    /// Returns what a command must say about the spec's backup, after it has started the supervisor.
+    /// Returns what a command must say about the spec's backup, and why it fails, after it has started the supervisor.
     ///
     /// It waits until the backup works or fails, for ten seconds at most. `begun` is the start of the
     /// command. `outdated` is the process that runs the backup with a former key.
-    package static func backupNotes(
+    package static func startedBackup(
         of ensemble: ManagedEnsemble, since begun: Int64, outdated: Int32? = nil
-    ) -> [Message] {
-        guard var facts = SpecBackupFacts(of: ensemble) else { return [] }
-        if !facts.report.isGood || facts.report.pid == outdated {
+    ) -> (notes: [Message], failure: Finding?) {
+        guard var facts = SpecBackupFacts(of: ensemble) else { return ([], nil) }
+        // The supervisor of this machine is about to take the backup over.
+        if SupervisorProcess(facts.folder) != nil, ensemble.supervisorElsewhere == nil,
+            let own = ensemble.ownBackupReport
+        {
+            (facts.report, facts.hasSupervisor) = (own, true)
+        }
+        // A new process inherits the progress of the last one, and must prove its command itself.
+        let age = facts.report.pid.flatMap(ProcessUsage.of)?.ageSeconds ?? .infinity
+        let isNew = age * 1000 <= Double(WallClock.milliseconds() - begun)
+        if !facts.report.isGood || facts.report.pid == outdated || isNew {
             let asked = WallClock.milliseconds()
             facts.wait(for: ensemble, seconds: 10) { report in
                 // What an earlier process has written says nothing about this one.
                 guard outdated == nil || report.pid != outdated, report.written ?? 0 > asked,
                     outdated == nil || report.writer != outdated
                 else { return false }
-                return report.isGood && report.complete ?? 0 > asked || report.hasCommandFailed
+                return report.isGood && report.complete ?? 0 > (report.interval > 0 ? begun : asked)
+                    || report.hasCommandFailed
                     || !report.isRunning && report.problem != nil
             }
         }
@@ -116,7 +132,15 @@ extension Doctor {
             ]
         }
         let moves = ensemble.spec.backup?.folder.map { BackupHandover.moves(in: $0, since: begun) }
-        return (moves ?? []) + findings.map(\.warning)
+        // With `supervise: false`, the operator starts the supervisor after this command.
+        let isExpected = facts.hasSupervisor || !facts.forbidsSupervisor || facts.obstacle != nil
+        // A backup that is behind without a problem is still catching up.
+        let isWorking = facts.report.isRunning && facts.report.problem == nil
+        let failure = findings.first {
+            isExpected && !(isWorking && $0.code == "backup-behind")
+                && ($0.severity == .error || facts.report.hasCommandFailed)
+        }
+        return ((moves ?? []) + findings.filter { $0 != failure }.map(\.warning), failure)
     }
 
     /// Returns what a command must say about the spec's backup, if it runs the supervisor itself later.
@@ -131,16 +155,18 @@ extension Doctor {
 
     /// Finds what would keep the backup of a spec from running.
     ///
-    /// The servers start nevertheless, and released scripts rely on the exit code of `check`. So these
-    /// are warnings, except for a folder that cannot be written.
+    /// What would make `up --detach` fail is an error.
     static func checkBackup(of spec: EnsembleSpec, file: String, in home: EnsembleHome) -> [Finding]
     {
         guard spec.backup != nil, let state = try? home.folder(spec.name).state else {
             return backupFolder(of: spec)
         }
+        // Another machine has the backup's folder and program.
+        guard FileStatus(state.folder.attachedPath) == nil || spec.runtime != .ssh else {
+            return []
+        }
         var findings = missingCommand(of: spec)
         if var obstacle = backupObstacle(of: spec, state, file: ShellWord.quoted(file)) {
-            if obstacle.code == "backup-stopped" { obstacle.severity = .warning }
             // The ensemble may not exist yet, and then nothing can be applied.
             if state.spec == nil, let last = obstacle.remedy.remedies.last,
                 last.subcommand == .apply
@@ -194,7 +220,7 @@ extension Doctor {
         return BackupHandover(path, to: state.identities, in: EnsembleHome(state.folder.home))
     }
 
-    /// Returns a warning if the backup's command begins with a program that this shell does not find.
+    /// Returns a finding if the backup's command begins with a program that this shell does not find.
     private static func missingCommand(of spec: EnsembleSpec) -> [Finding] {
         guard let word = spec.backup?.command?.split(whereSeparator: \.isWhitespace).first,
             word.allSatisfy({ $0.isLetter || $0.isNumber || "/._-".contains($0) }),
@@ -202,7 +228,7 @@ extension Doctor {
         else { return [] }
         return [
             Finding(
-                "backup-stopped", .warning,
+                "backup-stopped", .error,
                 "the backup's command stores nothing, because there is no program \(word)",
                 remedy: "# install it, or write its whole path into the spec")
         ]
@@ -218,6 +244,7 @@ extension SpecBackupFacts {
         isExcused = ensemble.isStopped || ensemble.isChanging
         hasSupervisor = SupervisorProcess(folder) != nil || ensemble.supervisorElsewhere != nil
         forbidsSupervisor = ensemble.spec.supervise == false
+        isOnlyAttached = ensemble.isOnlyAttached
         if report.elsewhere == nil, !report.isGood {
             obstacle = Doctor.backupObstacle(of: ensemble.spec, ensemble.state, file: spec)
         }
@@ -242,7 +269,7 @@ extension SpecBackupFacts {
 
 extension BackupReport {
     fileprivate var isGood: Bool {
-        isRunning && problem == nil && lag ?? .max <= BackupStatus.behindMax
+        isRunning && problem == nil && delay ?? .max <= BackupStatus.behindMax
     }
 }
 

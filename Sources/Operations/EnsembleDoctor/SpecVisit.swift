@@ -183,8 +183,8 @@ package struct SpecVisit {
     // MARK: Servers that another tool starts
 
     private func observeRunning(_ facts: inout DoctorFacts) {
-        let folders = folders
-        let spec = spec
+        let spec = spec.withOwnClientAddresses
+        let folders = ServerFolder.all(of: spec, in: "/dev/null")
         let status = EnsembleStatus.external(spec)
         facts.hasUnknownObserver = status.hasUnknownObserver
         facts.isQuorumUnknown = status.isQuorumUnknown

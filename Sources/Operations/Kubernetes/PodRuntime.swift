@@ -56,9 +56,7 @@ final class PodRuntime: ServerRuntime, EnsembleStore {
 
     /// A member whose pod is missing holds up no change.
     func adapted(_ old: ChangeGoal, to view: EnsembleView) -> ChangeGoal {
-        var adapted = ChangeGoal(members: goal)
-        adapted.leavesStopped = true
-        return adapted
+        ChangeGoal(members: goal)
     }
 
     func stop(_ id: ServerID, _ view: EnsembleView) async throws -> StepOutcome {

@@ -90,6 +90,8 @@ final class MemberWatch {
                 DispatchQueue(label: "spares").async { for spare in spares { spare.connect() } }
             }
             away = ids
+        case .replace(let ids) where !ids.contains(where: { isLost($0, of: ensemble, rules) }):
+            break
         case .replace, .resume, .giveUp:
             let lock = try ChangeLock(folder, for: ChangeLock.repair)
             defer { lock.release() }
@@ -100,6 +102,17 @@ final class MemberWatch {
             else { return }
             try await perform(decision, ensemble, rules, seen, lock)
         }
+    }
+
+    /// Whether the server's host shows no reason why it is away.
+    ///
+    /// A process that has just started gets the whole waiting time.
+    private func isLost(_ id: Int, of ensemble: ManagedEnsemble, _ rules: RepairSpec) -> Bool {
+        guard let server = ensemble.servers.first(where: { $0.server.id == id }),
+            !server.isStoppedOnPurpose
+        else { return false }
+        let usage = ServerProcess(server).pid.flatMap { server.host.usage(of: server, $0) }
+        return usage?.ageSeconds ?? .infinity >= Double(rules.waitingTime)
     }
 
     private func perform(
@@ -114,8 +127,12 @@ final class MemberWatch {
         }
         var what = "the replacement that another supervisor has begun"
         if case .replace(let ids) = decision {
+            let holds = try folder.state.holds
+            let lost = ids.filter { holds[$0] == nil && isLost($0, of: ensemble, rules) }
+            guard !lost.isEmpty else { return }
             what =
-                try replace(oneOf: ids, ensemble, present: seen.report?.present ?? [], in: &desired)
+                try replace(
+                    oneOf: lost, ensemble, present: seen.report?.present ?? [], in: &desired)
                 + ", because the leader has not heard it for \(rules.waitingTime) s"
             ledger.begin(EnsembleState.goal(desired.spec), now: seen.wallTime)
             try folder.store.update { $0.repairs = ledger }
@@ -124,7 +141,6 @@ final class MemberWatch {
         var settings = ChangeSettings()
         // A new server must copy all data in this time.
         settings.timeout = max(60, Double(rules.waitingTime))
-        settings.leavesStopped = true
         settings.absent = Set(
             seen.members.filter { seen.report?.present.contains($0) == false }.map {
                 ServerID(Int64($0))
@@ -161,7 +177,6 @@ final class MemberWatch {
     ) throws -> String {
         for server in ensemble.servers where ids.contains(server.server.id) {
             let id = server.server.id
-            guard try folder.state.holds[id] == nil, !server.isStoppedOnPurpose else { continue }
             // If the server runs, its host may be cut off from the leader, and a new one there would be too.
             if ServerProcess(server).pid == nil, server.host.problem == nil {
                 for note in try desired.replace([id]) { tell(Message(note)) }

@@ -126,4 +126,4 @@ def test_a_backup_folder_that_cannot_be_made_is_named(aviary, tmp_path):  # noqa
     (tmp_path / "local.yaml").write_text(f"servers: 1\nports: {places.free_port()}\nbackup: file/backup\n")
     assert "so there is no backup" in aviary.do("check", tmp_path / "local.yaml", code=1)
     code, _, err = aviary("up", tmp_path / "local.yaml", "--detach")
-    assert code == 0 and "so there is no backup" in err, err
+    assert code == 1 and "so there is no backup" in err, err

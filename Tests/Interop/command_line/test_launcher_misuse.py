@@ -60,6 +60,8 @@ def test_messages_say_that_a_server_does_not_exist_or_does_not_run(aviary):
     status, _, err = aviary("stop", "1")
     assert status == 0 and "was not running" in err
     status, _, err = aviary("kill", "1")
+    assert status == 0 and "was not running" in err
+    status, _, err = aviary("pause", "1")
     assert status == 1 and "aviary start 1" in err
 
 

@@ -573,7 +573,7 @@ def test_the_launcher_says_whether_a_change_makes_the_spec_file_outdated(aviary)
     code, _, err = aviary("up", "--detach", file)
     assert code == 0 and "differs" not in err, err
     code, _, err = aviary("scale", 4)
-    assert code == 0 and "With 4 voting servers, 1 may fail, the same as with 3. Use 5." in err, err
+    assert code == 0 and "With 4 voting servers, 1 may fail. An even number survives no more failures" in err, err
     assert f"The file {file} is out of date: " in err and f"aviary spec --ensemble made > {file}" in err, err
     aviary.do("apply", file)
     assert sorted(aviary.servers()) == [4, 5, new]
@@ -591,7 +591,7 @@ def test_remove_warns_that_no_server_may_fail_and_says_how_to_undo_it(aviary):
     aviary.do("up", "--detach", file)
     code, _, err = aviary("remove", 1, 2)
     lines = err.splitlines()
-    assert code == 0 and lines[0].startswith("With 1 voting server, none may fail (before this change: 1)."), err
+    assert code == 0 and lines[0].startswith("With 1 voting server, none may fail. Until now, the ensemble could lose 1 server."), err
     assert "To have 3 voting servers again: aviary scale 3" in lines, err
     # `scale` counts the servers that are left after an interrupted change. Only the newest server leaves, and the others stay.
     aviary.do("scale", 6)
@@ -653,7 +653,7 @@ def test_roll_does_not_start_a_server_that_was_stopped(aviary):
     aviary.do("stop", other)
     # With four voting servers, three are needed, so no other server may restart.
     code, _, err = aviary("roll")
-    assert code == 1 and f"Type: aviary start {other}, and then the same again" in err, err
+    assert code == 1 and f"Type: aviary start {other}, and then repeat your command" in err, err
     assert aviary.servers()[other]["pid"] is None
     aviary.do("start", other)
     aviary.do("wait", "--for", "synced")
@@ -667,9 +667,8 @@ def test_roll_does_not_start_a_server_that_was_stopped(aviary):
     assert code == 0 and f"aviary start {last}" in err and f"start server {last}" not in err, err
     after = aviary.servers()
     assert after[last]["state"] == "stopped" and all(after[number]["pid"] != before[number]["pid"] for number in before if number in after)
-    # `scale` starts the stopped server again and says so, unless it removes that server.
     code, _, err = aviary("scale", 3)
-    assert code == 0 and (f"server {last} was stopped, and starts again" in err or last not in aviary.servers()), err
+    assert code == 0 and (f"Server {last} stays stopped" in err or last not in aviary.servers()), err
 
 
 def test_a_refused_change_is_not_done_later(aviary):
@@ -695,7 +694,7 @@ def test_a_change_names_a_paused_server_and_the_command_that_resumes_it(aviary):
     aviary.do("pause", paused)
     for words in ("roll",), ("scale", 5):
         code, _, err = aviary(*words)
-        assert code == 1 and f"server {paused} is paused" in err and f"Type: aviary resume {paused}, and then the same again" in err, err
+        assert code == 1 and f"server {paused} is paused" in err and f"Type: aviary resume {paused}, and then repeat your command" in err, err
     plan = aviary.folder / "four.yaml"
     plan.write_text("ensemble: local\nservers: 4\n")
     assert f"aviary resume {paused}" in aviary.do("plan", plan, code=1)
@@ -716,7 +715,7 @@ def test_a_change_names_a_paused_server_and_the_command_that_resumes_it(aviary):
     assert aviary.leader() == paused
     aviary.do("kill", leader)
     code, _, err = aviary("leader", "move", leader, "--timeout", 1)
-    assert code == 1 and f"Type: aviary start {leader}; then the same again: aviary leader move {leader}" in err, err
+    assert code == 1 and f"Type: aviary start {leader}; then repeat your command: aviary leader move {leader}" in err, err
 
 
 def test_foreground_up_also_manages_servers_that_join_later(aviary):

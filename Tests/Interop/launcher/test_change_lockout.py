@@ -61,8 +61,9 @@ def test_a_higher_limit_comes_before_a_step_that_needs_a_session(aviary: Launche
         each.sock.close()
 
 
-def test_apply_starts_stopped_servers_with_the_settings_of_its_spec(aviary: Launcher) -> None:  # noqa: F811
+def test_up_starts_stopped_servers_with_the_settings_of_its_spec(aviary: Launcher) -> None:  # noqa: F811
     aviary.do("up", "--detach", spec(aviary, SASL))
     aviary.do("down")
-    assert "Done" in aviary.do("apply", spec(aviary))
+    aviary.do("apply", spec(aviary), code=69)
+    aviary.do("up", "--detach", spec(aviary))
     aviary.do("cli", "create", "/admitted")

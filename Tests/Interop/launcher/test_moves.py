@@ -135,7 +135,7 @@ def test_every_command_says_where_a_server_runs(machines: Hosts, aviary: Launche
         shown = " ".join(said(aviary, *words).split())
         assert line in shown and "already matches" not in shown and "nothing is wrong" not in shown, shown
     code, _, err = aviary("stop", machines.address(2))
-    assert code == 64 and line in err
+    assert code == 64 and f"server 4 on {machines.address(4)} has its place" in err
     aviary.do(*shlex.split(re.search("To move it back: aviary (.*)", said(aviary, "status"))[1]))
     assert hosts_of_members(machines, 2) == {1: 1, 3: 3, 5: 2}
     assert "already matches" in aviary.do("plan", path) and "entry" not in said(aviary, "doctor")

@@ -183,7 +183,7 @@ def test_an_ensemble_with_data_gets_and_loses_applications(site, kazoo):
     site.do("stop", 3)
     site.do("apply", site.spec({"shop": BOTH["shop"]}))
     site.do("apply", site.folder / "old.plan", code=1)
-    assert site.json("up", site.spec(BOTH), "-d")["leftToApply"] == ["application bank is added"]
+    assert json.loads(site.do("up", site.spec(BOTH), "-d", "--json", code=1))["leftToApply"] == ["application bank is added"]
     assert site.refuses(bank, SECRET) and site.do("cli", "get", SECRET) == "42\n" and "secret" not in site.web(bank, "/console/data/search?text=secr")[1]
     site.do("apply", site.spec({"shop": BOTH["shop"], "old": {"path": "/teams/bank"}}))
     assert closed.reads(site.all[0], old, SECRET) and first.get_children("/zookeeper/quota/teams") == []

@@ -110,7 +110,7 @@ def test_two_damaged_servers_are_replaced_one_by_one_within_the_budget(aviary: L
         data = home / str(number) / "data"
         (data / "version-2").rename(data / "kept")
         (data / "version-2").write_text("no directory")
-        aviary("kill", number)
+        aviary("kill", number, "--accept-outage")
     logged(tmp_path, "the budget of 1 a day is used up")
     assert len(aviary.servers()) == 5 and 6 in aviary.servers() and "repairs-stopped" in aviary("doctor", "--json")[1]
     aviary.do("supervise", "--clear")

@@ -23,7 +23,7 @@ VERBS = {  # the arguments of each verb, and its allowed exit codes while the na
     "start": (["1"], {1}),
     "stop": (["1"], {0}),
     "restart": (["1"], {1}),
-    "kill": (["1"], {1}),
+    "kill": (["1"], {0}),
     "pause": (["1"], {1}),
     "resume": (["1"], {1}),
     "status": (["--json"], {69}),

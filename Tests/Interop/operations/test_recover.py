@@ -25,7 +25,7 @@ def aviary(tmp_path):
 
 def crash(aviary, *lost):
     """All servers are killed, and these ones lose their data. Returns copies of their folders."""
-    aviary.do("kill", *(number for number, server in aviary.servers().items() if server["pid"]))
+    aviary.do("kill", *(number for number, server in aviary.servers().items() if server["pid"]), "--accept-outage")
     aviary.do("down")
     copies = []
     for number in lost:

@@ -333,18 +333,16 @@ func `with too few participants, a restart needs an accepted outage`(count: Int6
         decision
             == .blocked(
                 reason: "server 2 is paused, so it cannot catch up with the leader",
-                advice: "\(run: .resume, 2), and then the same again"))
+                advice: "\(run: .resume, 2), and then repeat your command"))
     // A server that must leave may stay paused.
     #expect(ChangePlanner.decide(view, goal(members([1, 3]))) == .step(.remove(ServerID(2))))
 }
 
-@Test func `a roll keeps deliberately stopped servers stopped if the others are enough`() {
+@Test func `a change keeps deliberately stopped servers stopped if the others are enough`() {
     var view = running(members([1, 2, 3, 4, 5]), leader: 1, dead: [5])
     view.update(ServerID(5)) { $0.isStoppedOnPurpose = true }
     for id in view.servers.map(\.id) { view.update(id) { $0.isCurrent = false } }
     var desired = goal(members([1, 2, 3, 4, 5]))
-    #expect(deeds(ChangePlan.make(view, desired)).first == "start 5")
-    desired.leavesStopped = true
     let plan = ChangePlan.make(view, desired)
     #expect(
         deeds(plan) == ["restart 2", "restart 3", "restart 4", "hand-over 4", "restart 1"])
@@ -355,7 +353,7 @@ func `with too few participants, a restart needs an accepted outage`(count: Int6
     view.update(ServerID(2)) { $0.isCurrent = false }
     desired.members = members([1, 2, 3])
     let obstacle = ChangePlan.make(view, desired)?.obstacle
-    #expect(obstacle?.advice.plainText == "aviary start 3, and then the same again")
+    #expect(obstacle?.advice.plainText == "aviary start 3, and then repeat your command")
     // A server that has died is started.
     view.update(ServerID(3)) { $0.isStoppedOnPurpose = false }
     #expect(deeds(ChangePlan.make(view, desired)).first == "start 3")

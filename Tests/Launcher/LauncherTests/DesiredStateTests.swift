@@ -224,16 +224,19 @@ private var elsewhere: EnsembleSpec {
     }
     #expect(
         cost(3, 1).warning()
-            == "With 1 voting server, none may fail (before this change: 1). Clients wait whenever "
+            == "With 1 voting server, none may fail. Until now, the ensemble could lose 1 server. Clients wait whenever "
             + "this server restarts.")
     #expect(cost(3, 1).wayBack?.plainText == "To have 3 voting servers again: aviary scale 3")
     #expect(
         cost(3, 2).warning()
-            == "With 2 voting servers, none may fail, the same as with 1 (before this change: 1). "
-            + "Use 3.")
+            == "With 2 voting servers, none may fail. Until now, the ensemble could lose 1 server. "
+            + "An even number survives no more failures than the odd number below it, so use 3 servers."
+    )
     #expect(
         cost(3, 4).warning()
-            == "With 4 voting servers, 1 may fail, the same as with 3. Use 5.")
+            == "With 4 voting servers, 1 may fail. "
+            + "An even number survives no more failures than the odd number below it, so use 5 servers."
+    )
     #expect(cost(3, 4).wayBack == nil && cost(3, 5).warning() == nil)
     #expect(cost(4, 4).warning() == nil && cost(4, 4).warning(isCountAsked: true) != nil)
 }
@@ -303,4 +306,15 @@ private var elsewhere: EnsembleSpec {
     try wanted.adopt(spec)
     let new = try #require(wanted.spec.servers.last)
     #expect(new.id == 4 && new.dataDir == "/d/3" && new.dataLogDir == "/l/new")
+}
+
+@Test func `members behind one load balancer are asked at their own hosts`() {
+    var spec = EnsembleSpec.local(name: "made", count: 3)
+    spec.runtime = .external
+    for place in spec.servers.indices {
+        (spec.servers[place].host, spec.servers[place].ports.client) = ("zk\(place)", 2181)
+        spec.servers[place].clientHost = place < 2 ? "balancer" : "other"
+    }
+    #expect(spec.servers.map(spec.sharesClientAddress) == [true, true, false])
+    #expect(spec.withOwnClientAddresses.connectString == "zk0:2181,zk1:2181,other:2181")
 }

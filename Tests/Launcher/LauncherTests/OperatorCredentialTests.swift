@@ -90,7 +90,7 @@ import Testing
     }
     var desired = goal(members([1, 2, 3]))
     let advice = ChangePlan.make(view, desired)?.obstacle?.advice
-    #expect(advice == "the same again with --accept-outage")
+    #expect(advice == "To let clients wait, repeat your command with --accept-outage")
     desired.isOutageAccepted = true
     #expect(deeds(ChangePlan.make(view, desired)).prefix(2) == ["restart 1", "start-joiner 2"])
 }

@@ -56,6 +56,8 @@ struct AttachCommand: ParsableCommand {
             let spec = isFile && !isBackup ? try SpecFile.read(source) : nil
             let folder = try key.map { try attach(spec, key: $0) } ?? adopt(spec)
             if spec != nil { try folder.store.update { $0.rememberSpecFile(source) } }
+            // A machine with the backup takes the place of the one that has kept it.
+            if isBackup { Upkeep(folder).allowSupervisor() }
             CommandHints.concern(folder.name, in: home)
             let found = try EnsembleTarget.managed(folder).managed()
             output.show(

@@ -47,6 +47,14 @@ struct PurgedCommand: AsyncParsableCommand {
             try place.home.checkReadable()
             let all = PurgedEnsemble.all(in: place.home.path).filter { id == nil || $0.id == id }
             if let id, all.isEmpty {
+                if action == .delete, isDeleted(id) {
+                    return Program.show(
+                        "\(place.home.path) has no files of \(id): nothing to delete")
+                }
+                if action == .undo, let found = PurgedEnsemble.returned(id, in: place.home) {
+                    returned = found
+                    return Program.showAndGoOn("The files of \(found.folder.name) are back already")
+                }
                 throw LauncherError(
                     .unreachable,
                     "there is no purged ensemble \(id) in \(place.home.path). To list them: "
@@ -60,7 +68,15 @@ struct PurgedCommand: AsyncParsableCommand {
             try undo(chosen)
             returned = chosen
         }
-        if let returned { try await resume(returned) }
+        guard let returned, returned.canBeUndone else { return }
+        try await resume(returned)
+        returned.finishReturn()
+    }
+
+    /// Whether this is the id of an ensemble of which no purged files are left.
+    private func isDeleted(_ id: String) -> Bool {
+        guard let name = id.wholeMatch(of: /(.+)-\d{8}-\d{6}(-\d+)?/)?.1 else { return false }
+        return !PurgedEnsemble.all(in: place.home.path).contains { $0.folder.name == name }
     }
 
     private func list(_ all: [PurgedEnsemble]) {

@@ -134,13 +134,21 @@ struct RecoverCommand: AsyncParsableCommand {
         var found = try ensemble.find()
         var request = request
         // A number means that server and not its entry, so a repeated command spares the successor.
-        let ids = try lostWords.map { try Int($0) ?? found.state.server(named: $0) }
+        let ids = try lostWords.map { try found.state.server(exactly: $0) }
         request.lost = Set(ids.map { ServerID(Int64($0)) })
         let name = found.folder.name
         let subject = [JSONValue.Field("ensemble", .string(name))]
         if isOnlyPlanned {
             let report = try found.planRecovery(request, .terminal)
             return output.show(.object(subject + report.fields), report.text)
+        }
+        if !ids.isEmpty, lostWords.allSatisfy(found.state.hasLost),
+            found.state.recovery == nil, found.status().hasQuorum
+        {
+            let connect = found.spec.connectString
+            return output.show(
+                .object(subject).setting("connect", .string(connect)),
+                "\(name) serves without those servers already; clients connect to \(connect)")
         }
         let begun = MonotonicClock.seconds()
         var report: DataLossText?

@@ -28,7 +28,7 @@ struct AddCommand: AsyncParsableCommand {
     func run() async throws {
         try await Program.run {
             if let spec { throw try SpecFile.refusal(spec, for: "add") }
-            try await options.change { desired, _ in
+            try await options.change(action: "add \(count) \(observer)") { desired, _ in
                 try desired.add(count, isObserver: observer)
                 desired.noteCost()
             }

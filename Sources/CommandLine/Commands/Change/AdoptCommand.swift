@@ -60,6 +60,13 @@ struct AdoptCommand: AsyncParsableCommand {
             let folder = try options.ensemble.name.map(home.folder) ?? options.find()
             let name = folder.name
             let file = out ?? name + ".yaml"
+            if !isOnlyPlanned, back ? EnsembleAdoption.isReturned(folder) : isAdopted(folder) {
+                return options.output.show(
+                    .fields(["ensemble": .string(name), "steps": .integer(0)]),
+                    back
+                        ? "The launcher has given \(name) back already: nothing to change"
+                        : "The launcher runs \(name) already: nothing to change")
+            }
             let adoption = try await prepare(folder)
             let text = adoption.spec.yaml
             let isFree = try [nil, text].contains(LauncherFile.text(file))
@@ -91,6 +98,14 @@ struct AdoptCommand: AsyncParsableCommand {
                 "To change \(name), edit \(file), and type: \(run: .apply, ShellWord.quoted(file))"
                     as Message)
         }
+    }
+
+    /// Whether the launcher's ensemble of this name has all named servers.
+    private func isAdopted(_ folder: EnsembleFolder) -> Bool {
+        guard !EnsembleAdoption.isOpen(folder), let own = try? folder.state.spec, let servers
+        else { return false }
+        return Set(servers.split(separator: ",")).isSubset(
+            of: own.connectString.split(separator: ","))
     }
 
     private func prepare(_ folder: EnsembleFolder) async throws -> EnsembleAdoption {

@@ -63,7 +63,7 @@ struct ApplyCommand: AsyncParsableCommand {
             let begun = WallClock.milliseconds()
             // The supervisor starts a backup only after the change has released its lock.
             let (upkeep, outdated) = try await change()
-            upkeep?.noteBackup(since: begun, outdated: outdated)
+            try upkeep?.requireBackup(since: begun, outdated: outdated)
         }
     }
 
@@ -130,7 +130,11 @@ struct ApplyCommand: AsyncParsableCommand {
                 "\(source.name) has no leader, so aviary cannot check whether the plan still fits: "
                     ++ source.remedy)
         }
-        guard plan.madeFor == version else {
+        // The plan itself changes the version, so it may be done, or done in part.
+        let isBegun =
+            plan.entries.isEmpty && plan.obstacle == nil && source.edits.isEmpty
+            || (try? options.ensemble.place.home.folder(source.name).state.wanted) == source.wanted
+        guard plan.madeFor == version || isBegun else {
             throw LauncherError(
                 "the plan was made for configuration \(ChangePlan.hexadecimal(version)), "
                     ++ "and \(source.name) now has \(ChangePlan.hexadecimal(plan.madeFor)). Make "

@@ -76,30 +76,49 @@ struct ChangeOptions: ParsableArguments {
     ///
     /// The change lock is held from the read to the end, so no other process can edit the state in
     /// between. `unrecordedLeaving` are members that only the committed configuration knows, and
-    /// that may leave.
+    /// that may leave. `action` describes an edit that has a new effect each time: if the open change
+    /// comes from the same action, it is only continued.
     func change(
-        unrecordedLeaving: [Int] = [], leavingStopped: Bool = false,
+        unrecordedLeaving: [Int] = [], action: String? = nil,
         _ edit: (inout DesiredState, EnsembleFolder) async throws -> Void
     ) async throws {
-        let folder = try leavingStopped ? ensemble.find().runningFolder() : find()
+        let folder = try find()
         try refuseCredential(for: folder)
         let lock = try ChangeLock(folder)
         defer { lock.release() }
         var desired = try DesiredState(folder)
-        try await edit(&desired, folder)
+        let open = try folder.state.openGoal.map { "\(action ?? "")\n\($0)" }
+        if try action == nil || open == nil || LauncherFile.text(folder.actionPath) != open {
+            try await edit(&desired, folder)
+        }
+        if let action {
+            try LauncherFile.write(
+                "\(action)\n\(EnsembleState.goal(desired.spec))", to: folder.actionPath)
+        }
         for note in desired.notes { Program.note(note) }
         desired.noteCarriedAlong(folder)
         var source = try DesiredStateSource(desired.spec, in: folder, holding: lock)
         source.wayBack = desired.cost.wayBack
         source.unrecordedLeaving = unrecordedLeaving
-        source.leavesStopped = leavingStopped
         try await apply(source)
+    }
+
+    /// Names the servers that have left already, and shows the result if nothing else is to do.
+    func isDone(_ gone: [Departure], others: [Int], _ state: EnsembleState) throws -> Bool {
+        for each in gone { Program.note(each.text + ".") }
+        guard others.isEmpty, state.wanted == nil else { return false }
+        let version = try ManagedEnsemble(state.folder).status().leader?.configurationVersion
+        show(
+            ChangeReport(nothingDoneAt: version.flatMap { Int64($0, radix: 16) } ?? 0), state.name,
+            "That is already done: nothing to change", [])
+        return true
     }
 
     /// Carries out a change and shows its result.
     func apply(_ source: DesiredStateSource) async throws {
-        try checkCertificates(of: source)
         let folder = ensemble.place.home.folder(source.name)
+        if source.isLocal { _ = try ManagedEnsemble(folder).runningFolder() }
+        try checkCertificates(of: source)
         if source.isLocal, let note = try await checkWayBack(of: source, in: folder) {
             Program.note(note)
         }
@@ -117,7 +136,6 @@ struct ChangeOptions: ParsableArguments {
             { settings in
                 var settings = settings
                 settings.unrecordedLeaving = source.unrecordedLeaving
-                settings.leavesStopped = source.leavesStopped
                 return try source.applier(settings)
             }, name: source.name,
             afterSteps: {
@@ -145,7 +163,7 @@ struct ChangeOptions: ParsableArguments {
             fields: { _ in
                 JSONValue.object([]).setting("applications", access?.json).setting(
                     "notApplied", unapplied?.json
-                ).fields
+                ).fields + (source.isLocal ? Drift(of: folder)?.fields ?? [] : [])
             },
             interrupted: {
                 "interrupted between two steps. To continue: '\(source.resume)'"
@@ -286,12 +304,20 @@ extension EnsembleState {
 }
 
 extension ManagedEnsemble {
-    /// Returns the folder, for changes that make no sense while the ensemble is stopped.
+    /// Returns the folder, for changes that cannot work while a majority is stopped.
     func runningFolder() throws -> EnsembleFolder {
-        guard isStopped else { return folder }
+        let (stopped, name) = (stoppedIDs, ["--ensemble", folder.name])
+        guard !stopped.isEmpty else { return folder }
+        guard stopped.count < spec.servers.count else {
+            throw LauncherError(
+                .unreachable, "\(folder.name) is stopped. Start it: \(Remedy(.up, name))" as Message
+            )
+        }
+        guard !status().isMajority(where: { !stopped.contains($0.id) }) else { return folder }
         throw LauncherError(
             .unreachable,
-            "\(folder.name) is stopped. Start it: \(run: .up, "--ensemble", folder.name)")
+            "\(folder.name) has no majority without the servers that you have stopped. Start them: "
+                ++ "\(Remedy(.start, stopped.map(String.init) + name))")
     }
 
     /// Warns about a client port that another program answers too, about certificates, a lost

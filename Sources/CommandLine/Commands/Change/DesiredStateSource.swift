@@ -25,8 +25,6 @@ struct DesiredStateSource {
     private(set) var madeFor: Int64?
     /// Members that aviary did not start and that may leave; nil if the spec names all that stay.
     var unrecordedLeaving: [Int]? = []
-    /// Whether servers that the user has stopped stay stopped.
-    var leavesStopped = false
     /// Whether the change may shut out clients that connect without TLS.
     var dropsPlainClients = false
     /// Whether the ACLs that no application needs are undone.
@@ -134,6 +132,7 @@ struct DesiredStateSource {
             return
         }
         var spec = try SpecFile.read(path)
+        try spec.requireUsableSessions(isTried: true)
         spec.applications = spec.applications ?? applications
         switch spec.runtime {
         case .external:
@@ -145,7 +144,7 @@ struct DesiredStateSource {
             if options.ensemble.name == nil {
                 try SpecFile.checkName(spec.name, of: path, in: home)
             }
-            let folder = try home.find(options.ensemble.name ?? spec.name, namedIn: path)
+            let folder = try home.find(options.ensemble.name ?? spec.name, of: spec, at: path)
             CommandHints.concern(folder.name, in: home)
             try options.refuseCredential(for: folder)
             // After a change, 'apply' says more.

@@ -86,6 +86,16 @@ struct PlanCommand: AsyncParsableCommand {
             }
             for each in source.displacements { Program.note(each.line) }
             var json = plan.json(ensemble: name).setting("notApplied", unapplied?.json)
+            if var drift = folder.flatMap(Drift.init(of:)) {
+                drift.displacements = source.displacements
+                json = json.adding(drift.fields)
+                for id in drift.stopped where source.wanted.servers.contains(where: { $0.id == id })
+                {
+                    Program.note(
+                        "Server \(id) stays stopped, as you stopped it. Start it: \(run: .start, id)"
+                    )
+                }
+            }
             if hasChanges {
                 json = json.setting("changes", .bool(true)).setting("applications", access?.json)
             }

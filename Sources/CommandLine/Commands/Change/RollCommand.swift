@@ -84,7 +84,9 @@ struct RollCommand: AsyncParsableCommand {
 
     /// Rolls servers that aviary has started.
     private func rollOwn(_ options: ChangeOptions) async throws {
-        try await options.change(leavingStopped: true) { desired, folder in
+        let action =
+            ["roll", binary.map { Files.absolute($0) }, image, restart].map { $0 ?? "" } + servers
+        try await options.change(action: action.joined(separator: " ")) { desired, folder in
             let isDocker = desired.spec.runtime == .docker
             if isDocker ? binary != nil : image != nil {
                 throw LauncherError(
@@ -104,7 +106,7 @@ struct RollCommand: AsyncParsableCommand {
                     "\(path) cannot be executed. To see why: ls -l \(path)")
             }
             if let source = path ?? image { try checkRelease(of: source, desired.spec) }
-            let ids = try folder.state.servers(named: servers)
+            let ids = try folder.state.presentServers(servers, for: .roll)
             try desired.roll(ids, binary: path ?? image, mark: RollCommand.mark())
         }
     }

@@ -11,8 +11,29 @@ extension EnsembleState {
         var ids: [Int] = []
         for word in words {
             let id = try server(named: word)
-            if let typed = Int(word), typed != id { Program.note("entry \(typed) is server \(id)") }
+            if let typed = Int(word), typed != id {
+                Program.note(
+                    "Server \(id) has replaced server \(typed), so this means server \(id).")
+            }
             if !ids.contains(id) { ids.append(id) }
+        }
+        return ids
+    }
+
+    /// Returns the ids for a command that stops, removes or replaces servers.
+    func servers(exactly words: [String]) throws -> [Int] {
+        try words.map(server(exactly:)).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+    }
+
+    /// Returns the same, and throws for a server that another one has replaced.
+    func presentServers(_ words: [String], for subcommand: Remedy.Subcommand) throws -> [Int] {
+        let ids = try servers(exactly: words)
+        for gone in ids.compactMap(departure(of:)) {
+            guard let next = gone.successor else { continue }
+            throw LauncherError(
+                .misused,
+                "\(gone.text). Nothing was changed. If you mean that one, type: \(run: subcommand, next.id)"
+            )
         }
         return ids
     }

@@ -1,5 +1,8 @@
 import ArgumentParser
 import EnsembleDoctor
+import Ensembles
+import Formats
+import Specs
 
 /// The subcommand `aviary check SPEC [--json]`.
 struct CheckCommand: AsyncParsableCommand {
@@ -21,7 +24,11 @@ struct CheckCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await Program.run {
-            let read = try SpecFile.read(spec)
+            let read = try SpecFile.readToStart(spec)
+            if !place.home.names.contains(read.name), read.runtime == .ssh {
+                try Adoption(place.home.folder(read.name)).requireKnown(
+                    read, file: ShellWord.quoted(spec))
+            }
             let findings = try await Doctor.check(
                 read, file: spec, in: place.home, binary: Program.path)
             if !output.json, read.criticalZones().isEmpty, let line = read.zoneSummary() {

@@ -24,6 +24,7 @@ struct StatusDetails {
             if status.quorum.mayFail != nil { lines += placement.lines }
         }
         guard let own = source.own else { return }
+        fields += Drift(of: own.folder)?.fields ?? []
         let state = SupervisorState(own)
         fields.append(.init("supervisor", state.json))
         if own.spec.isSupervised || state.pid != nil { lines += state.lines.map(Program.text) }

@@ -3,6 +3,7 @@ import Ensembles
 import Faults
 import Formats
 import Messages
+import Specs
 
 /// The subcommand `aviary down [--purge]`.
 struct DownCommand: ParsableCommand {
@@ -36,6 +37,7 @@ struct DownCommand: ParsableCommand {
 
     func run() throws {
         try Program.run {
+            if purge, try isPurgedAlready() { return }
             let found = try ensemble.find(name)
             if purge, let file = name ?? ensemble.name, file != found.folder.name {
                 try SpecFile.requireName(file, unless: false)
@@ -48,7 +50,46 @@ struct DownCommand: ParsableCommand {
             let keeps = !noUndo && !TemporaryEnsemble.owns(found.folder)
             let files: Shutdown.Files = !purge ? .stay : keeps ? .setAside(expires: true) : .deleted
             report(try Shutdown(found, files: files), of: own)
+            // After a purge without a name, the next one must not fall to another ensemble.
+            if name ?? ensemble.name != nil { ensemble.place.home.forgetLostCurrent() }
         }
+    }
+
+    /// Shows the result if the ensemble is gone as this command asks.
+    private func isPurgedAlready() throws -> Bool {
+        let home = ensemble.place.home
+        try home.checkReadable()
+        var own = name ?? ensemble.name
+        if let file = own, !home.names.contains(file), EnsembleTarget.isSource(file) {
+            guard let spec = try? SpecFile.read(file), spec.runtime != .external else {
+                return false
+            }
+            own = spec.name
+            if !home.names.contains(spec.name) {
+                try Adoption(home.folder(spec.name)).requireKnown(
+                    spec, file: ShellWord.quoted(file))
+            }
+        }
+        if own == nil, let last = home.lostCurrent, let other = home.names.first {
+            throw LauncherError(
+                .misused,
+                "the current ensemble, \(last), is purged already. To purge another one, name it: "
+                    ++ "\(run: .down, other, "--purge")")
+        }
+        guard own.map(home.names.contains) == false || home.names.isEmpty,
+            ensemble.ownServer == nil
+        else { return false }
+        try home.checkOthers(own)
+        let kept = PurgedEnsemble.all(in: home.path).last { own == nil || $0.folder.name == own }
+        guard (kept == nil) == noUndo else { return false }
+        own = own ?? kept?.folder.name
+        output.show(
+            .fields([
+                "ensemble": JSONValue(own), "stopped": .list([]), "purged": .bool(true),
+                "kept": kept?.json ?? .null,
+            ]), "\(home.path) has no ensemble\(own.map { " " + $0 } ?? ""): nothing to purge")
+        if let kept { Program.note("Its files " ++ kept.account(in: ensemble.place)) }
+        return true
     }
 
     private func report(_ end: Shutdown, of name: String) {
@@ -81,12 +122,14 @@ extension ManagedEnsemble {
     /// Stops servers.
     ///
     /// After Ctrl-C it throws at once; the servers still end by themselves.
-    func stopShowingProgress(_ ids: [Int]?, _ interruption: Interruption, purging: Bool = false)
+    func stopShowingProgress(
+        _ ids: [Int]?, _ interruption: Interruption, restarting: Bool = false, purging: Bool = false
+    )
         throws -> [Int]
     {
         var progress = Progress()
         defer { progress.finish() }
-        let stopped = try stop(ids, purging: purging) { left in
+        let stopped = try stop(ids, restarting: restarting, purging: purging) { left in
             progress.update("stopping, \(left) still running")
             return !interruption.hasCome
         }

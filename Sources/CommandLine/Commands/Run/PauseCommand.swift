@@ -6,6 +6,15 @@ struct PauseCommand: ParsableCommand {
         commandName: "pause", abstract: "Freeze servers, like a stalled machine (SIGSTOP).")
 
     @OptionGroup var servers: ServerOptions
+    @OptionGroup var outage: OutageOptions
 
-    func run() throws { try Program.run { try servers.send(.stop, "paused", remedy: .resume) } }
+    func run() throws {
+        try Program.run {
+            let (ensemble, ids) = try servers.find(toStopBy: .pause)
+            try outage.perform(without: ids, of: ensemble, for: .pause) { loss in
+                defer { loss.noteRemedy(.resume) }
+                try servers.send(.stop, "paused", to: ids, of: ensemble)
+            }
+        }
+    }
 }

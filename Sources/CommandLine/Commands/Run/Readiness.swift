@@ -12,13 +12,20 @@ import SystemCalls
 struct Readiness {
     private let ensemble: ManagedEnsemble
     private let started: [Int]
+    private let stopped: [Int]
     private let begun: Double
     private let isDetached: Bool
 
     /// `started` are the servers to stop again if the ensemble does not become ready.
-    init(_ ensemble: ManagedEnsemble, _ started: [Int], since begun: Double, isDetached: Bool) {
+    ///
+    /// `stopped` are those that a command had stopped before.
+    init(
+        _ ensemble: ManagedEnsemble, _ started: [Int], stopped: [Int], since begun: Double,
+        isDetached: Bool
+    ) {
         self.ensemble = ensemble
         self.started = started
+        self.stopped = stopped
         self.begun = begun
         self.isDetached = isDetached
     }
@@ -39,7 +46,7 @@ struct Readiness {
         }
         progress.finish()
         if !isReady, interruption.hasCome {
-            _ = try? ensemble.stop(started)
+            stopAgain()
             throw LauncherError(
                 .interrupted,
                 "interrupted. The started servers were stopped again. To start them: "
@@ -60,6 +67,15 @@ struct Readiness {
         if isReady { return show(status, output) }
         if hasLost { throw lost(status) }
         throw late(status, seconds)
+    }
+
+    /// Stops the started servers.
+    ///
+    /// One that had died beside running ones stays a matter for the supervisor.
+    private func stopAgain() {
+        let isWhole = started.count == ensemble.spec.servers.count
+        _ = try? ensemble.stop(started.filter { isWhole || stopped.contains($0) })
+        _ = try? ensemble.stop(started, restarting: true)
     }
 
     /// Changes of the spec that the running servers do not have yet.
@@ -109,7 +125,7 @@ struct Readiness {
         for (server, _) in ended {
             Program.note("server \(server.server.id): " ++ MergedLog.reason(of: server))
         }
-        _ = try? ensemble.stop(started)
+        stopAgain()
         let path = ended.first?.0.logPath ?? ensemble.folder.path
         return LauncherError(
             "\(ended.count) of \(status.servers.count) servers of \(status.name) exited at "
@@ -122,7 +138,7 @@ struct Readiness {
             Program.note("server \(row.id): " ++ MergedLog.reason(of: server))
         }
         let missing = status.missing ?? "a server is late"
-        if !isDetached { _ = try? ensemble.stop(started) }
+        if !isDetached { stopAgain() }
         return LauncherError(
             .unreachable,
             "\(status.name) is not ready after \(Int(seconds)) s: \(missing). "

@@ -1,39 +1,49 @@
 import ArgumentParser
+import Ensembles
 import Messages
-import ServerHosts
 
 /// The subcommand `aviary restart ID…`.
-struct RestartCommand: ParsableCommand {
+struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restart", abstract: "Stop servers cleanly and start them again.",
         discussion: """
-            One after the other, without waiting until each serves again. 'aviary roll' waits.
+            Each one serves again before the next one stops. 'aviary roll' also lets the leader hand \
+            over first.
             """)
 
     @OptionGroup var servers: ServerOptions
+    @OptionGroup var outage: OutageOptions
+    @OptionGroup var service: ServiceWait
 
-    func run() throws {
-        try Program.run {
-            let (found, ids) = try servers.find()
-            var ensemble = found
-            let interruption = Interruption()
-            ensemble.announceLoss(ids)
-            try ensemble.exclusively(for: "restart") { ensemble in
-                try ensemble.checkIDs(ids)
-                for each in ensemble.servers where ids.contains(each.server.id) {
-                    try each.requireProgram()
-                }
-                for id in ids {
-                    _ = try ensemble.stopShowingProgress([id], interruption)
-                    guard try ensemble.start(id) else {
-                        throw LauncherError(
-                            "another process started server \(id) during this restart"
-                        )
-                    }
-                }
-            }
-            try servers.checkAlive(ensemble, ids)
-            servers.report(ensemble, ids, "restarted")
+    func run() async throws {
+        try await Program.run {
+            let (found, ids) = try servers.find(toStopBy: .restart)
+            try await found.keepingStopped(ids) { try restart(ids, of: found) }
         }
+    }
+
+    private func restart(_ ids: [Int], of found: ManagedEnsemble) throws {
+        var ensemble = found
+        let interruption = Interruption()
+        try ensemble.exclusively(for: "restart") { ensemble in
+            try ensemble.checkIDs(ids)
+            for id in ids { try ensemble.requireRestartable(id) }
+            for id in ids {
+                if outage.guards(ensemble) {
+                    try ensemble.requireMajority(without: [id], for: .restart)
+                } else {
+                    ensemble.announceLoss([id])
+                }
+                _ = try ensemble.stopShowingProgress([id], interruption, restarting: true)
+                guard try ensemble.start(id) else {
+                    throw LauncherError(
+                        "another process started server \(id) during this restart"
+                    )
+                }
+                try servers.checkAlive(ensemble, [id])
+                try service.require([id], of: ensemble, interruption)
+            }
+        }
+        servers.report(ensemble, ids, "restarted")
     }
 }

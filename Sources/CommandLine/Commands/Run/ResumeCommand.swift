@@ -7,5 +7,10 @@ struct ResumeCommand: ParsableCommand {
 
     @OptionGroup var servers: ServerOptions
 
-    func run() throws { try Program.run { try servers.send(.resume, "resumed") } }
+    func run() throws {
+        try Program.run {
+            let (ensemble, ids) = try servers.find()
+            try servers.send(.resume, "resumed", to: ids, of: ensemble)
+        }
+    }
 }

@@ -20,13 +20,18 @@ struct ServerOptions: ParsableArguments {
         return (found, try found.ids(of: words))
     }
 
+    /// Does the same for a command that takes servers out of service, and so accepts no former id.
+    func find(toStopBy subcommand: Remedy.Subcommand) throws -> (
+        ensemble: ManagedEnsemble, ids: [Int]
+    ) {
+        let found = try ensemble.find()
+        let ids = try found.state.presentServers(words, for: subcommand)
+        try found.checkIDs(ids)
+        return (found, ids)
+    }
+
     /// Sends a signal to each server, and reports those that do not run.
-    ///
-    /// `remedy` is the command that brings the servers back; nil if the signal does not interrupt
-    /// their service.
-    func send(_ signal: Signal, _ done: String, remedy: Remedy.Subcommand? = nil) throws {
-        let (found, ids) = try find()
-        let loss = remedy == nil ? nil : found.announceLoss(ids)
+    func send(_ signal: Signal, _ done: String, to ids: [Int], of found: ManagedEnsemble) throws {
         var missed: [Int] = []
         for server in found.servers where ids.contains(server.server.id) {
             let id = server.server.id
@@ -46,12 +51,14 @@ struct ServerOptions: ParsableArguments {
         }
         let unreachable = found.unreachable(among: missed)
         report(found, ids.filter { !missed.contains($0) }, done)
-        if let remedy { loss?.noteRemedy(remedy) }
         guard missed.isEmpty else {
             guard unreachable.isEmpty else {
                 throw LauncherError(.unreachable, unreachable.joined(separator: "\n  "))
             }
             let names = missed.map(String.init)
+            guard signal != .kill else {
+                return Program.note("server \(names.joined(separator: ", ")) was not running")
+            }
             throw LauncherError(
                 "server \(names.joined(separator: ", ")) of \(found.folder.name) does not "
                     ++ "run. '\(run: .start, names.joined(separator: " "))' starts it")
@@ -59,7 +66,9 @@ struct ServerOptions: ParsableArguments {
     }
 
     /// Throws a complaint about servers that ended right after their start.
-    func checkAlive(_ ensemble: ManagedEnsemble, _ started: [Int]) throws {
+    func checkAlive(
+        _ ensemble: ManagedEnsemble, _ started: [Int]
+    ) throws {
         let ended = ensemble.endedAtOnce(started)
         guard !ended.isEmpty else { return }
         for server in ensemble.servers where ended.contains(server.server.id) {
@@ -87,6 +96,22 @@ struct ServerOptions: ParsableArguments {
 }
 
 extension ManagedEnsemble {
+    /// Runs `body`, which starts these servers.
+    ///
+    /// If it fails, those that were stopped and do not run count as stopped again, so that no
+    /// supervisor replaces them.
+    func keepingStopped(_ ids: [Int], _ body: () async throws -> Void) async throws {
+        let stopped = stoppedIDs.filter(ids.contains)
+        do { try await body() } catch {
+            let ended = servers.filter {
+                stopped.contains($0.server.id) && $0.host.problem == nil
+                    && ServerProcess($0).pid == nil
+            }
+            _ = try? stop(ended.map(\.server.id))
+            throw error
+        }
+    }
+
     /// Returns the ids of the servers that these words mean; throws if one is missing.
     func ids(of words: [String]) throws -> [Int] {
         let ids = try state.servers(named: words)

@@ -18,7 +18,7 @@ struct Shutdown {
     /// One line for everything that a purge has left in its place.
     private(set) var left: [String] = []
     private(set) var kept: PurgedEnsemble?
-    /// What else the operator must know after a purge.
+    /// What else the operator must know.
     private(set) var notes: [String] = []
 
     init(_ ensemble: ManagedEnsemble, files: Files) throws {
@@ -33,7 +33,11 @@ struct Shutdown {
             SupervisorProcess.stop(found.folder)
             if found.spec.runtime == .process { chosen = found.chosenDirectories }
             stopped = try found.stopShowingProgress(nil, interruption, purging: files != .stay)
+            let hadBackup = BackupReport.process(in: found.folder) != nil
             BackupKeeper(found.folder, binary: Program.path).stop()
+            if hadBackup, let problem = found.ownBackupReport?.problem {
+                notes.append("warning: the backup may lack the last writes: \(problem)")
+            }
             found.dismantle()
             switch files {
             case .stay: break

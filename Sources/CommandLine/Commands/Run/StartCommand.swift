@@ -4,10 +4,11 @@ import Ensembles
 /// The subcommand `aviary start ID…`.
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Start stopped servers.",
-        discussion: "'aviary wait' then waits until they serve.")
+        commandName: "start", abstract: "Start stopped servers, and wait until they serve.",
+        discussion: "It does not wait while too few servers run to elect a leader.")
 
     @OptionGroup var servers: ServerOptions
+    @OptionGroup var service: ServiceWait
 
     func run() async throws {
         try await Program.run { try await start() }
@@ -16,6 +17,10 @@ struct StartCommand: AsyncParsableCommand {
     /// Starts the servers; `isQuiet` leaves standard output to another command.
     func start(isQuiet: Bool = false) async throws {
         let (found, ids) = try servers.find()
+        try await found.keepingStopped(ids) { try await start(ids, of: found, isQuiet: isQuiet) }
+    }
+
+    private func start(_ ids: [Int], of found: ManagedEnsemble, isQuiet: Bool) async throws {
         var ensemble = found
         var started: [Int] = []
         // The data may have an older policy, as after a restore.
@@ -32,19 +37,13 @@ struct StartCommand: AsyncParsableCommand {
                     Program.note("server \(id) is already running")
                 }
             }
+            try servers.checkAlive(ensemble, started)
         }
-        try servers.checkAlive(ensemble, started)
-        if !isQuiet { servers.report(ensemble, started, "started") }
         try Upkeep(ensemble.folder).adjustSupervisor()
-        guard needsPolicy else { return }
-        let voters = ensemble.spec.servers.count { !$0.isObserver }
-        let (hasLeader, _) = ensemble.wait(seconds: 60) {
-            $0.leader != nil
-        } while: { status in
-            status.servers.count { $0.pid != nil } > voters / 2
+        let interruption = Interruption()
+        if try service.require(ids, of: ensemble, interruption), needsPolicy {
+            try await Upkeep(ensemble.folder).settleAccess(seconds: service.timeout, interruption)
         }
-        if hasLeader {
-            try await Upkeep(ensemble.folder).settleAccess(seconds: 60, Interruption())
-        }
+        if !isQuiet { servers.report(ensemble, started, "started") }
     }
 }

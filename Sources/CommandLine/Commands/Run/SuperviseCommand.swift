@@ -39,13 +39,14 @@ struct SuperviseCommand: AsyncParsableCommand {
             let found = try ensemble.find()
             let service = SupervisorService(found.folder, binary: Program.path)
             let begun = WallClock.milliseconds()
+            if [nil, .detach, .install].contains(action) { Upkeep(found.folder).allowSupervisor() }
             switch action {
             case nil, .background: try await supervise(found)
             case .detach:
                 Program.show(
                     "The supervisor runs (process \(try SupervisorProcess.start(found.folder, binary: Program.path)))"
                 )
-                Upkeep(found.folder).noteBackup(since: begun)
+                try Upkeep(found.folder).requireBackup(since: begun)
             case .install:
                 try service.install()
                 Program.show("\(service.name) runs, and starts at each boot")
@@ -54,7 +55,7 @@ struct SuperviseCommand: AsyncParsableCommand {
                         "It does not have the variables of this shell. Write those that it needs "
                             + "into \(service.environmentFile)")
                 }
-                Upkeep(found.folder).noteBackup(since: begun)
+                try Upkeep(found.folder).requireBackup(since: begun)
             case .uninstall:
                 try service.uninstall()
                 Program.show(

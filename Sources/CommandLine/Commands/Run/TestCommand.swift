@@ -85,7 +85,7 @@ struct TestCommand: ParsableCommand {
         if let folder { return TemporaryEnsemble.cleanUp(folder, .own) }
         try Program.run {
             TestRun.prepare()
-            var desired = try spec.map { try SpecFile.read($0) }
+            var desired = try spec.map { try SpecFile.readToStart($0) }
             if secure {
                 desired = desired ?? .local(name: "test", count: count ?? 3)
                 if desired?.tlsStage == .off { desired?.tls = TLSSpec(.auto) }

@@ -95,35 +95,45 @@ struct UpCommand: AsyncParsableCommand {
         try await Program.run {
             let begun = MonotonicClock.seconds()
             let (interruption, wallBegun) = (Interruption(), WallClock.milliseconds())
-            let wanted = try spec.map { try SpecFile.read($0) }
+            let wanted = try spec.map { try SpecFile.readToStart($0) }
             let folder = try folder(wanted)
             CommandHints.concern(folder.name, in: ensemble.place.home)
             try checkProject(of: folder)
             Upkeep(folder).settlePurges()
+            if supervise || !detach { Upkeep(folder).allowSupervisor() }
             // Servers can serve although a host is lost, and then they need the supervisor most.
             defer { if detach, !interruption.hasCome { Upkeep(folder).noteOrAdjustSupervisor() } }
             let outdated = Upkeep(folder).backupProcess(outdatedBy: wanted)
+            let stopped = (try? ManagedEnsemble(folder))?.stoppedIDs ?? []
             let (chosen, started) = try ChangeLock.beginning(folder, for: "up") {
                 try start(wanted, in: folder)
             }
-            try await Readiness(chosen, started, since: begun, isDetached: detach)
+            try await Readiness(chosen, started, stopped: stopped, since: begun, isDetached: detach)
                 .await(seconds: timeout, interruption, output)
             try Upkeep(folder).requireClosed()
             if let left = chosen.resumption?.left, !left.isEmpty {
                 let words = spec ?? "--ensemble \(chosen.folder.name)"
-                Program.note(
+                let text: Message =
                     "the running servers differ from the spec: \(left.text). To change "
-                        ++ "them: '\(run: .apply, words)'"
-                )
+                    ++ "them: '\(run: .apply, words)'"
+                if left.contains(where: \.isAboutAccess) { throw LauncherError(text) }
+                Program.note(text)
             }
+            try requireListening(wanted, chosen)
             chosen.noteUnfinishedChange()
             for finding in Doctor.services(of: chosen) {
                 Program.note("\(finding.text). To change that, \(finding.remedy)" as Message)
             }
             try makeCurrent(chosen.folder.name)
             CommandHints.concern(folder.name, in: ensemble.place.home)
-            if detach { try Upkeep(folder).adjustSupervisor() }
-            Upkeep(folder).noteBackup(since: wallBegun, outdated: outdated, isStarted: detach)
+            if detach {
+                try Upkeep(folder).adjustSupervisor()
+                try Upkeep(folder).requireBackup(since: wallBegun, outdated: outdated)
+            } else {
+                for note in Doctor.backupForecast(of: try ManagedEnsemble(folder)) {
+                    Program.note(note)
+                }
+            }
             let isAlone =
                 detach && SupervisorProcess(folder) == nil && chosen.supervisorElsewhere == nil
             if chosen.spec.hasOwnCA { TLSCommand.introduce(folder, isUnsupervised: isAlone) }
@@ -141,6 +151,18 @@ struct UpCommand: AsyncParsableCommand {
         }
     }
 
+    /// Throws if the servers accept other machines, although the spec or `--listen` excludes them.
+    private func requireListening(_ wanted: EnsembleSpec?, _ chosen: ManagedEnsemble) throws {
+        guard let address = listen.flatMap(HostName.listenAddress) ?? wanted?.listen,
+            HostName.isLoopback(address), wanted?.servers.allSatisfy({ $0.listen == nil }) ?? true,
+            chosen.spec.servers.contains(where: { chosen.spec.listenAddress(of: $0) != address })
+        else { return }
+        throw LauncherError(
+            "\(chosen.folder.name) still listens at its old addresses. To close it, write 'listen: "
+                ++ "\(address)' into its spec, and type: \(run: .apply, spec.map(ShellWord.quoted) ?? "SPEC")"
+        )
+    }
+
     /// Refuses a spec that means another project's ensemble only because both files have one name.
     private func checkProject(of folder: EnsembleFolder) throws {
         guard let spec, ensemble.name == nil else { return }
@@ -155,6 +177,7 @@ struct UpCommand: AsyncParsableCommand {
     /// Makes the ensemble that was started last the current one.
     private func makeCurrent(_ name: String) throws {
         let home = ensemble.place.home
+        home.forgetLostCurrent()
         guard home.names.count > 1, (try? home.find(nil).name) != name else { return }
         try home.use(name)
         CommandHints.concern(name, in: home)

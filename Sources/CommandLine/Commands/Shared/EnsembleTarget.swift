@@ -63,9 +63,8 @@ enum EnsembleTarget {
         do { return try NamedFile.read(path) != nil } catch { return error.code == .refused }
     }
 
-    static func named(_ name: String?, by spec: String? = nil, in home: EnsembleHome) throws -> Self
-    {
-        let folder = try home.find(name, namedIn: spec)
+    static func named(_ name: String?, in home: EnsembleHome) throws -> Self {
+        let folder = try home.find(name)
         CommandHints.concern(folder.name, in: home)
         return .managed(folder)
     }
@@ -77,7 +76,7 @@ enum EnsembleTarget {
         let spec = try SpecFile.read(word)
         if spec.runtime == .external { return .spec(spec, word) }
         if name == nil { try SpecFile.checkName(spec.name, of: word, in: home) }
-        return try .named(name ?? spec.name, by: word, in: home)
+        return try .named(home.find(name ?? spec.name, of: spec, at: word).name, in: home)
     }
 
     /// The launcher's folder; nil if another tool starts the servers.

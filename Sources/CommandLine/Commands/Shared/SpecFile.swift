@@ -41,6 +41,13 @@ enum SpecFile {
         return spec
     }
 
+    /// Returns a spec whose servers are about to start.
+    static func readToStart(_ path: String) throws -> EnsembleSpec {
+        let spec = try read(path)
+        try spec.requireUsableSessions()
+        return spec
+    }
+
     /// Whether the path gives no name: the number that a shell gives to a pipe is none.
     private static func isNameless(_ path: String) -> Bool {
         path == "-"

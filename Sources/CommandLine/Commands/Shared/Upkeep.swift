@@ -77,17 +77,18 @@ struct Upkeep {
         return BackupReport.process(in: folder)
     }
 
-    /// Says if the spec's backup does not run, and where an older backup in its folder has gone.
-    ///
-    /// `isStarted` is false if this command runs the supervisor itself, afterwards.
-    func noteBackup(since begun: Int64, outdated: Int32? = nil, isStarted: Bool = true) {
+    /// Throws if the spec's backup does not work, and says where an older backup in its folder has gone.
+    func requireBackup(since begun: Int64, outdated: Int32? = nil) throws {
         guard let ensemble = try? ManagedEnsemble(folder) else { return }
-        let notes =
-            isStarted
-            ? Doctor.backupNotes(of: ensemble, since: begun, outdated: outdated)
-            : Doctor.backupForecast(of: ensemble)
-        for note in notes { Program.note(note) }
+        let result = Doctor.startedBackup(of: ensemble, since: begun, outdated: outdated)
+        for note in result.notes { Program.note(note) }
+        guard let failure = result.failure else { return }
+        throw LauncherError(
+            "the servers run, but \(failure.text). Next: \(failure.remedy)" as Message)
     }
+
+    /// Records that the operator wants a supervisor on this machine.
+    func allowSupervisor() { try? Files.removeFile(folder.attachedPath) }
 
     /// Does what `adjustSupervisor` does, for a command whose own result must stay.
     func noteOrAdjustSupervisor() {
@@ -115,7 +116,8 @@ struct Upkeep {
                 "The supervisor's program \(lost) is gone. A new one runs (process \(pid)).")
         }
         guard spec.isSupervised, SupervisorProcess(folder) == nil,
-            ensemble.supervisorElsewhere == nil, !ensemble.isStopped
+            ensemble.supervisorElsewhere == nil, !ensemble.isStopped,
+            !ensemble.isOnlyAttached
         else { return }
         let pid = try SupervisorProcess.start(folder, binary: Program.path)
         let boot: Message =

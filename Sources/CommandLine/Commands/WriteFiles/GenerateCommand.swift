@@ -29,7 +29,7 @@ struct GenerateCommand: ParsableCommand {
         try Program.run {
             // As with 'aviary up': if all servers are on this machine, they listen on loopback
             // only.
-            let read = try SpecFile.read(spec).closedByDefault()
+            let read = try SpecFile.readToStart(spec).closedByDefault()
             if let refusal = read.refusalOfOtherTools { throw LauncherError(.wrong, refusal) }
             let folders = read.servers.map {
                 ServerFolder.generated($0, of: read, in: Files.absolute(out))

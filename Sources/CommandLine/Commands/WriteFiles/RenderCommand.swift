@@ -61,7 +61,7 @@ struct RenderCommand: ParsableCommand {
 
     func run() throws {
         try Program.run {
-            let read = try spec.map { try SpecFile.read($0) }
+            let read = try spec.map { try SpecFile.readToStart($0) }
             let wanted = read ?? EnsembleSpec.local(name: "zookeeper", count: 3)
             var rest = wanted
             if form == .compose { rest.backup = nil }

@@ -16,6 +16,24 @@ extension PurgedEnsemble {
         try exclusively { try $0.bringBack(makeRoom) }
     }
 
+    /// Returns a purged ensemble whose files have come back, and are still in their places.
+    package static func returned(_ id: String, in home: EnsembleHome) -> PurgedEnsemble? {
+        let notes: [Note] = home.names.compactMap {
+            JSONFile.value(try? LauncherFile.text("\(home.folder($0).path)/\(returnName(id))"))
+        }
+        return notes.first.map { PurgedEnsemble(id, $0, in: home.path) }
+    }
+
+    /// Records that the ensemble runs as before the purge, so that a second undo starts nothing.
+    package func finishReturn() {
+        var finished = note
+        finished.isWhole = false
+        try? LauncherFile.write(
+            JSONFile.text(finished), to: "\(folder.path)/\(Self.returnName(id))")
+    }
+
+    private static func returnName(_ id: String) -> String { "returned-\(id).json" }
+
     /// Moves the files of an ensemble back if a purge was killed before it took the launcher's folder.
     package static func undoInterrupted(of folder: EnsembleFolder, tell: (Message) -> Void) {
         for each in all(in: folder.home)
@@ -48,7 +66,12 @@ extension PurgedEnsemble {
         if hasFolder { try save() }
         if let newer { try makeRoom(newer) }
         try putBack(reached)
-        if hasFolder { try Self.move(folder.name, from: path, to: home, in: POSIXFileSystem()) }
+        if hasFolder {
+            // Only a second `--undo` needs this, and the disk may be full.
+            try? LauncherFile.write(
+                JSONFile.text(note), to: "\(path)/\(folder.name)/\(Self.returnName(id))")
+            try Self.move(folder.name, from: path, to: home, in: POSIXFileSystem())
+        }
         guard !left.isEmpty else {
             try forget()
             return []

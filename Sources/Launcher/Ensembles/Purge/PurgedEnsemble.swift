@@ -68,6 +68,10 @@ package struct PurgedEnsemble: Sendable {
     /// Whether the launcher's folder is here.
     var hasFolder: Bool { FileStatus("\(path)/\(note.ensemble)", followingLink: false) != nil }
 
+    init(_ id: String, _ note: Note, in home: String) {
+        (self.id, self.note, self.home) = (id, note, home)
+    }
+
     /// Returns all in a home, the oldest first; it skips notes that it cannot read, so their files stay.
     package static func all(in home: String) -> [PurgedEnsemble] {
         ((try? POSIXFileSystem().list("\(home)/\(folderName)")) ?? [])

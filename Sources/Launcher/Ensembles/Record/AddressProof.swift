@@ -11,7 +11,7 @@ package struct AddressProof {
     private typealias Obstacle = ChangePlan.Obstacle
     /// With less free space, a server would stop at its first log file.
     static let freeBytesMin: Int64 = 64 << 20
-    private static let again: Message = "the same again, after you have corrected that or the spec"
+    private static let again: Message = "Correct that or the spec, and repeat your command"
 
     private let state: EnsembleState
     private var folder: EnsembleFolder { state.folder }
@@ -85,7 +85,7 @@ package struct AddressProof {
             return Obstacle(
                 reason:
                     "the container of server \(id) cannot get the name \(host) while it is a member",
-                advice: "the same again, after you have given that entry a new id or its old host")
+                advice: "Give that entry a new id or its old host, and repeat your command")
         }
         if desired.runtime == .ssh, isRenamed(files), let old = old(files),
             !ServerFolder(old, of: record, in: folder.path).isOnMachine(named: host)
@@ -115,7 +115,7 @@ package struct AddressProof {
         }) {
             return Obstacle(
                 reason: "the former server \(former.id) still runs\(place)",
-                advice: "\(run: .doctor, "--fix"), which stops it; then the same again")
+                advice: "\(run: .doctor, "--fix"), which stops it; then repeat your command")
         }
         return Obstacle(
             reason:
@@ -124,7 +124,7 @@ package struct AddressProof {
                     ?? "another program\(place)"
                     + MachineTools.of(remote: !place.isEmpty).remark(at: taken.port)),
             advice:
-                "the same again, after you have freed that port or chosen another one in the spec")
+                "Free that port or choose another one in the spec, and repeat your command")
     }
 
     private func ofFolders(_ files: ServerFolder) -> Obstacle? {
@@ -207,8 +207,8 @@ package struct AddressProof {
                 "this machine cannot reach \(HostName.bracketed(host)):\(port), the new client port of "
                 + "server \(server.id) (\(result.text)), although it reaches the present ports",
             advice:
-                "the same again, after you have corrected the firewall or the spec; or, if only "
-                ++ "your clients can reach that port, with --no-client-check")
+                "Correct the firewall or the spec, and repeat your command. If only "
+                ++ "your clients can reach that port, add --no-client-check")
     }
 
     /// Whether this machine reaches the present client port of a server, or for a new one all.
@@ -260,8 +260,8 @@ package struct AddressProof {
                     "server \(from.id) on \(from.host) cannot reach port \(port) of server \(to.id) on "
                     + "\(to.host) (\(result.text)), so an election could fail",
                 advice:
-                    "the same again, after you have corrected the firewall, DNS or the spec; or, "
-                    ++ "to go on all the same, with --accept-outage")
+                    "Correct the firewall, DNS or the spec, and repeat your command. "
+                    ++ "To go on all the same, add --accept-outage")
         }
         return nil
     }

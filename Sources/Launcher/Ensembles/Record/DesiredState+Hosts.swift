@@ -2,7 +2,7 @@
 // before the old one leaves.
 
 import EnsemblePlan
-import Formats
+package import Formats
 package import Messages
 package import Specs
 
@@ -29,6 +29,13 @@ package struct Displacement: Equatable, Sendable {
     /// The advice if there is no way back.
     package var edit: String {
         "server \(occupant ?? server) has that host now, so write the present hosts into the entries"
+    }
+
+    package var json: JSONValue {
+        .fields([
+            "entry": .integer(entry), "server": .integer(server), "named": .string(named),
+            "host": .string(host),
+        ])
     }
 
     /// The difference and its cure, in one line.
@@ -94,12 +101,16 @@ extension DesiredState {
         guard spec.runtime == .ssh else {
             throw LauncherError(.misused, "--host is only for runtime: ssh")
         }
+        // An interrupted change can have begun this replacement.
+        if let next = places.member(inPlaceOf: id), next.id != id, next.host == host { return }
         try check([id])
         if let other = spec.servers.first(where: { $0.host.lowercased() == host.lowercased() }) {
             throw LauncherError(
                 .misused,
                 "server \(other.id) runs on \(host)"
-                    + (other.id == id ? " already: leave --host out" : ": name a free host"))
+                    + (other.id == id
+                        ? " already. For a new server on the same host, leave --host out"
+                        : ". Name a free host"))
         }
         let places = places
         let named = spec.servers.compactMap { places.sinceEntryHost(inPlaceOf: $0).first }

@@ -271,7 +271,8 @@ package struct DesiredState {
     package mutating func remove(
         _ ids: [Int], others: [Int] = []
     ) throws(LauncherError) {
-        try check(ids.filter { !others.contains($0) })
+        try check(
+            ids.filter { id in !others.contains(id) && !record.servers.contains { $0.id == id } })
         spec.servers.removeAll { ids.contains($0.id) }
         guard spec.servers.contains(where: { !$0.isObserver }) else {
             throw LauncherError(
@@ -292,7 +293,8 @@ package struct DesiredState {
         // An interrupted change can have been about to remove one of them.
         spec.servers += leaving.filter { ids.contains($0.id) }
         spec.servers.sort { $0.id < $1.id }
-        try check(ids)
+        // One that only the record has is being replaced already.
+        try check(ids.filter { id in !record.servers.contains { $0.id == id } })
         var notes: [String] = []
         for id in ids {
             guard let model = spec.servers.first(where: { $0.id == id }) else { continue }

@@ -50,10 +50,13 @@ package struct MemberCost: Sendable {
         guard isEven || isLoss else { return nil }
         var text = "With \(new.count.counted("voting server")), "
         text += "\(new.mayFail == 0 ? "none" : "\(new.mayFail)") may fail"
-        if isEven { text += ", the same as with \(new.count - 1)" }
-        if isLoss { text += " (before this change: \(old.mayFail))" }
+        if isLoss {
+            text += ". Until now, the ensemble could lose \(old.mayFail.counted("server"))"
+        }
         if new.count == 1 { text += ". Clients wait whenever this server restarts" }
-        return text + (isEven ? ". Use \(new.count + 1)." : ".")
+        guard isEven else { return text + "." }
+        return text + ". An even number survives no more failures than the odd number below it, "
+            + "so use \(new.count + 1) servers."
     }
 
     /// The command that restores the previous number of voting servers; nil if no fewer may fail

@@ -4,6 +4,7 @@ internal import Configuration
 import Formats
 package import Messages
 package import ServerHosts
+package import Specs
 internal import Storage
 import SystemCalls
 
@@ -75,6 +76,14 @@ package struct EnsembleHome: Sendable {
         return names.contains(name) ? name : nil
     }
 
+    /// The former default ensemble, if it is gone and no other one was chosen since.
+    package var lostCurrent: String? { current == nil ? LauncherFile.firstLine(currentPath) : nil }
+
+    /// Forgets such a default.
+    package func forgetLostCurrent() {
+        if lostCurrent != nil { try? Files.removeFile(currentPath) }
+    }
+
     /// Makes an ensemble the default.
     package func use(_ name: String) throws {
         try LauncherFile.write("\(name)\n", to: currentPath)
@@ -110,6 +119,16 @@ package struct EnsembleHome: Sendable {
             .misused,
             "there are several ensembles (\(all.joined(separator: ", "))). Add --ensemble "
                 ++ "NAME, or choose a default one: '\(run: .use, "NAME")'")
+    }
+
+    /// Returns the ensemble of a spec file; the error says so if only its hosts have it.
+    package func find(_ name: String, of spec: EnsembleSpec, at file: String) throws
+        -> EnsembleFolder
+    {
+        do { return try find(name, namedIn: file) } catch {
+            try Adoption(folder(name)).requireKnown(spec, file: ShellWord.quoted(file))
+            throw error
+        }
     }
 
     /// Throws if an error of the disk hides the default or an ensemble, so that another one would count.

@@ -1,5 +1,6 @@
 // The ports of the servers of this machine, and other programs that use them.
 
+import AviaryRecords
 import Messages
 package import ServerHosts
 internal import ServerProbes
@@ -7,6 +8,19 @@ internal import Specs
 import SystemCalls
 
 extension ManagedEnsemble {
+    /// Gives a server the ports that a change has committed for it while it was stopped.
+    func followMove(of server: ServerFolder) throws {
+        let (id, ports) = (ServerID(Int64(server.server.id)), server.server.ports)
+        guard let own = server.members?.member(id) else { return }
+        let client = own.client.map { Int($0.port) } ?? ports.client
+        let saved = (Int(own.quorum.port), Int(own.election.port), client)
+        guard saved != (ports.quorum, ports.election, ports.client),
+            let members = try status().committed ?? state.spec?.membership(),
+            members.member(id)?.role == own.role
+        else { return }
+        try server.writeAddresses(of: members, withPorts: true)
+    }
+
     /// Binds the client ports that the spec of a new ensemble leaves open, by the server's position.
     ///
     /// If one is taken, all of them move. Otherwise the usual connect string would reach these

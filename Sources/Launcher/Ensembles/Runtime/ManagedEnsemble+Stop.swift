@@ -2,7 +2,7 @@
 // run.
 
 import EnsemblePlan
-import Messages
+package import Messages
 internal import ServerHosts
 import Specs
 internal import Storage
@@ -53,7 +53,7 @@ extension ManagedEnsemble {
     }
 
     /// Throws if a supervisor would start one of these servers, because neither the state nor its host has a mark.
-    private func markStopped(_ chosen: [ServerFolder], areAll: Bool) throws {
+    func markStopped(_ chosen: [ServerFolder], areAll: Bool) throws {
         let unmarked = chosen.filter { server in
             if areAll, state.hasBegun {
                 // A new disk has no folder for the mark yet, and a restore needs stopped servers.
@@ -72,6 +72,18 @@ extension ManagedEnsemble {
                 "server \(id) is stopped, but a supervisor would start it again: "
                     ++ LauncherError(describing: error).message)
         }
+    }
+
+    /// Lets supervisors look after a stopped server again; returns whether it was stopped.
+    @discardableResult
+    func release(_ server: ServerFolder) throws -> Bool {
+        let (id, isMarked) = (server.server.id, server.isStoppedOnPurpose)
+        let hold = try folder.state.holds[id]
+        if isMarked { try server.fileSystem.remove(server.stoppedPath) }
+        if hold != nil, hold == .stopped || ServerProcess(server).pid == nil {
+            try folder.store.update { $0.holds[id] = nil }
+        }
+        return isMarked || hold == .stopped
     }
 
     /// Throws if any of these servers runs, or if its host does not answer.
@@ -152,6 +164,33 @@ extension ManagedEnsemble {
     package var isStopped: Bool {
         servers.connect()
         return servers.allSatisfy { $0.isStoppedOnPurpose && ServerProcess($0).pid == nil }
+    }
+
+    /// The servers that do not run because a command has stopped them.
+    package var stoppedIDs: [Int] {
+        servers.connect()
+        return servers.filter {
+            ($0.isStoppedOnPurpose || state.holds[$0.server.id] == .stopped)
+                && ServerProcess($0).pid == nil
+        }.map(\.server.id)
+    }
+
+    /// Throws if a server could not start again after a stop.
+    package func requireRestartable(_ id: Int) throws(LauncherError) {
+        guard let server = servers.first(where: { $0.server.id == id }) else { return }
+        try server.requireProgram()
+        try server.host.require(server.server.binary ?? spec.image ?? binary)
+        // A start writes files that a running server does not need.
+        let path = server.path + "/start-trial"
+        defer { try? server.fileSystem.remove(path) }
+        do {
+            try LauncherFile.write(server.stamp + server.stamp, to: path, in: server.fileSystem)
+        } catch {
+            guard error.code != .notFound, server.host.problem == nil else { return }
+            throw LauncherError(
+                "server \(id) was not stopped, because it could not start again: "
+                    ++ LauncherError(describing: error).message)
+        }
     }
 
     /// Removes what stopped servers leave behind, such as containers, but never their data.

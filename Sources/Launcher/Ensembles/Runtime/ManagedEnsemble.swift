@@ -169,7 +169,10 @@ package struct ManagedEnsemble {
         for place in spec.servers.indices {
             let server = spec.servers[place]
             let own = ServerFolder(server, of: spec, in: folder.path)
-            guard ServerProcess(own).pid == nil else { continue }
+            guard ServerProcess(own).pid == nil else {
+                try release(own)
+                continue
+            }
             sockets[server.id] = try reserve(
                 place, mayMove: isNew && !server.arePortsChosen,
                 client: clients.removeValue(forKey: place))
@@ -290,9 +293,12 @@ package struct ManagedEnsemble {
         // The ensemble may have been removed: in an empty folder, the server would begin a new
         // history.
         guard !folder.store.isGone else { throw folder.removal }
-        state = try folder.store.update { $0.holds[id] = nil }
+        state = try folder.state
         let server = servers[place]
-        guard try server.host.look(server) == nil else { return false }
+        guard try server.host.look(server) == nil else {
+            try release(server)
+            return false
+        }
         try settleHistory()
         let sockets = try reserve(place, mayMove: false, isRestart: server.state == .member)
         defer { for each in sockets { each.socket.close() } }
@@ -323,15 +329,21 @@ package struct ManagedEnsemble {
         _ server: ServerFolder, _ sockets: [(name: String, socket: PortReservation)]
     ) throws {
         try CertificateKeeper(folder).prepare(server)
-        if server.isStoppedOnPurpose { try server.fileSystem.remove(server.stoppedPath) }
-        let state = try folder.store.update { $0.holds[server.server.id] = nil }
-        if let secret = state.secret { try server.write(secret: secret) }
+        try followMove(of: server)
+        if let secret = try folder.state.secret { try server.write(secret: secret) }
         // Write the stamp before the start: a command that looks in between sees no process, and
         // starts the server.
         try LauncherFile.write(server.stamp, to: server.stampPath, in: server.fileSystem)
         server.forgetReloadOffer()
         try? server.markLog()
-        try server.host.start(server, server.server.binary ?? spec.image ?? binary, sockets)
+        // A unit of systemd does not start beside the mark.
+        let wasStopped = try release(server)
+        do {
+            try server.host.start(server, server.server.binary ?? spec.image ?? binary, sockets)
+        } catch {
+            if wasStopped { try? markStopped([server], areAll: false) }
+            throw error
+        }
     }
 
     /// Observes the servers repeatedly, at first often, until the condition is true.

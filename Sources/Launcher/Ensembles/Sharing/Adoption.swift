@@ -32,6 +32,7 @@ package struct Adoption {
         try folder.store.makeFolder()
         let lock = try ChangeLock.local("record.lock", of: folder, for: "attach")
         defer { lock.release() }
+        if try !folder.store.exists() { try LauncherFile.write("", to: folder.attachedPath) }
         try folder.store.commit {
             if $0.state.spec == nil || known.contains($0.state.identity ?? "") {
                 return try change($0)
@@ -62,25 +63,36 @@ package struct Adoption {
 
     /// Lets a spec take the servers in a folder that has lost its own, and refuses a new ensemble on used hosts.
     package func claimServers(for spec: EnsembleSpec, file: String?) throws {
-        if let found = newestServer(on: spec) {
-            guard spec.runtime == .ssh else {
-                guard file != nil else {
-                    throw LauncherError(
-                        "\(path) has servers, but has lost their settings. Name the spec: \(run: .up, "SPEC")"
-                            as Message)
-                }
-                let spec = try configured(spec.closedByDefault(), like: found)
-                try folder.store.update { $0.spec = spec }
-                return try findIdentity()
+        try requireUnusedHosts(of: spec, file: file)
+        if spec.runtime != .ssh, let found = newestServer(on: spec) {
+            guard file != nil else {
+                throw LauncherError(
+                    "\(path) has servers, but has lost their settings. Name the spec: \(run: .up, "SPEC")"
+                        as Message)
             }
-            throw LauncherError(
-                "\(name) exists already: \(found.server.host) has \(found.path). Nothing was changed. "
-                    ++ "To operate it from this machine: \(run: .attach, file ?? "SPEC", "--key", "FILE"). "
-                    ++ "If the key is lost, use --without-key. If those files are only left over, move them away"
-            )
+            let spec = try configured(spec.closedByDefault(), like: found)
+            try folder.store.update { $0.spec = spec }
+            return try findIdentity()
         }
         try refuseRunningServers(of: spec)
         try forgetRecords(on: spec)
+    }
+
+    /// Throws if the hosts of a spec have this ensemble.
+    private func requireUnusedHosts(of spec: EnsembleSpec, file: String?) throws {
+        guard spec.runtime == .ssh, let found = newestServer(on: spec) else { return }
+        throw LauncherError(
+            "\(name) exists already: \(found.server.host) has \(found.path). Nothing was changed. "
+                ++ "To operate it from this machine: \(run: .attach, file ?? "SPEC", "--key", "FILE"). "
+                ++ "If the key is lost, use --without-key. If those files are only left over, move them away"
+        )
+    }
+
+    /// Does the same, but copies no program to hosts that lack the ensemble.
+    package func requireKnown(_ spec: EnsembleSpec, file: String) throws {
+        let servers = ServerFolder.all(of: spec, in: path)
+        guard servers.anyHostHasEnsemble else { return }
+        try requireUnusedHosts(of: spec, file: file)
     }
 
     /// Keeps a new ensemble from the data directories of servers that another tool runs.

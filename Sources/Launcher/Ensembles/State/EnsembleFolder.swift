@@ -18,6 +18,10 @@ package struct EnsembleFolder: Hashable, Sendable {
     package var backupReportPath: String { path + "/backup.json" }
     package var backupLockPath: String { path + "/backup.lock" }
     package var backupLogPath: String { path + "/backup.log" }
+    /// Exists from `attach` until the operator starts a supervisor on this machine.
+    package var attachedPath: String { path + "/attached" }
+    /// The last `add` or `roll` of this machine, and its goal.
+    package var actionPath: String { path + "/action" }
     // Messages name these files of the store.
     package var identityPath: String { path + "/identity" }
     package var credentialPath: String { path + "/operator" }

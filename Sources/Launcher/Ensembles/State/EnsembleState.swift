@@ -81,7 +81,6 @@ package struct EnsembleState: Equatable, Sendable {
         if spec?.supervised(like: new) != spec { wanted = wanted?.supervised(like: new) }
         if spec?.tls != new.tls { wanted = wanted?.adoptingSettings(of: new) }
         spec = new
-        for server in new.servers where holds[server.id] == .stopped { holds[server.id] = nil }
         guard startsAll else { return }
         ensureSecret()
         credential = credential ?? .random()

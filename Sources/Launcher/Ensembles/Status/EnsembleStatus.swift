@@ -32,7 +32,7 @@ package struct EnsembleStatus: Sendable {
     /// Asks the servers of an ensemble that aviary has not started.
     package static func external(_ spec: EnsembleSpec) -> EnsembleStatus {
         // No folder: this machine has no files of these servers.
-        let folders = ServerFolder.all(of: spec, in: "/dev/null")
+        let folders = ServerFolder.all(of: spec.withOwnClientAddresses, in: "/dev/null")
         return EnsembleStatus(
             name: spec.name, servers: ServerStatus.ask(folders, isElsewhere: true),
             time: MonotonicClock.seconds())
@@ -100,6 +100,25 @@ package struct EnsembleStatus: Sendable {
         quorum { $0.mode != nil && !ids.contains($0.id) }
     }
 
+    /// Whether the servers with this property are enough to elect a leader.
+    package func isMajority(where counts: (ServerStatus) -> Bool) -> Bool {
+        quorum(where: counts).mayFail != nil
+    }
+
+    /// Whether enough servers run to elect a leader, or may run on hosts that do not answer ssh.
+    package var hasAwakeMajority: Bool { isMajority { $0.isAwake || $0.mode != nil } }
+
+    /// Whether the ensemble has a majority now, and would have none without these servers.
+    ///
+    /// During an election no server serves, so then all that run count.
+    package func needsAny(of ids: [Int]) -> Bool {
+        let serves = hasQuorum
+        func counts(_ server: ServerStatus) -> Bool { serves ? server.mode != nil : server.isAwake }
+        return (serves || isMajority(where: counts))
+            && servers.contains { ids.contains($0.id) && counts($0) }
+            && !isMajority { counts($0) && !ids.contains($0.id) }
+    }
+
     func quorum(where isServing: (ServerStatus) -> Bool) -> QuorumArithmetic {
         guard let committed else {
             return QuorumArithmetic(
@@ -144,7 +163,7 @@ package struct EnsembleStatus: Sendable {
     }
 
     /// Whether the servers that still have data are no quorum.
-    private var isDataOfMajorityLost: Bool {
+    package var isDataOfMajorityLost: Bool {
         let voters = servers.filter { !$0.isObserver && !$0.isJoining }.map {
             QuorumArithmetic.Voter(
                 group: $0.group, weight: $0.weight, isServing: !withoutData.contains($0.id))

@@ -85,6 +85,12 @@ package struct ServerAnswer {
     /// Why it has not; nil if it has, or if it was not asked.
     package private(set) var failure: ProbeFailure?
 
+    /// The id of the member that has answered; nil if it does not tell, or stands alone.
+    var memberID: Int? {
+        guard summary.mode != "standalone" else { return nil }
+        return PropertiesFile(configuration)["serverId"].flatMap { Int($0.value) }
+    }
+
     /// Asks all servers at the same time, and ignores answers from servers of other ensembles.
     ///
     /// `mayWantTLS`: the caller does not know their settings.

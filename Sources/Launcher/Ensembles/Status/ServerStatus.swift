@@ -108,6 +108,9 @@ package struct ServerStatus: Sendable {
     /// Whether the process certainly does not run.
     var hasStopped: Bool { !isElsewhere && pid == nil && problem == nil }
 
+    /// Whether the process runs, and is not paused.
+    package var isAwake: Bool { pid != nil && usage?.isPaused != true }
+
     /// The state in one or two words.
     package var state: String {
         if let mode { return mode }
@@ -141,14 +144,28 @@ package struct ServerStatus: Sendable {
                     : AskedServer(place: place, files: folders[index], pid: all[index].pid)
             }, mayWantTLS: isElsewhere)
         for (index, answer) in answers.enumerated() {
+            let (server, spec) = (folders[index].server, folders[index].spec)
+            let isShared = isElsewhere && spec.sharesClientAddress(server)
+            let other = isElsewhere ? answer.memberID.flatMap { $0 == server.id ? nil : $0 } : nil
+            if isShared, answer.memberID != server.id {
+                all[index].lookForProcess(of: server, isShared: true)
+                continue
+            }
+            if let other {
+                all[index].failure = ProbeFailure(
+                    .foreign, "server \(other) answers at its address")
+                continue
+            }
             all[index].read(answer)
             if answer.summary.mode != nil, let epoch = folders[index].currentEpoch {
                 all[index].epoch = epoch
             }
         }
         for index in all.indices
-        where folders[index].server.isClientPortGuessed && all[index].failure != nil {
-            all[index].lookForProcess(of: folders[index].server)
+        where folders[index].server.isClientPortGuessed
+            && [.down, .foreign].contains(all[index].failure?.kind)
+        {
+            all[index].lookForProcess(of: folders[index].server, isShared: false)
         }
         let rest = all.indices.filter {
             all[$0].hasAnswered && !all[$0].tellsHealth && answers[$0].summary.product != .apache
@@ -176,13 +193,20 @@ package struct ServerStatus: Sendable {
         isJoining = (try? folder.fileSystem.exists(folder.joiningPath)) ?? false
     }
 
-    /// Tells a server that is down from one with another client port, by its election port.
-    private mutating func lookForProcess(of server: ServerSpec) {
-        guard failure?.kind == .down,
-            DialResult(dialing: server.host, port: server.ports.election) == .accepted
-        else { return }
-        isAtUnknownPort = true
-        failure = ProbeFailure(.unreachable, "it runs, but its client port is unknown")
+    /// Tells a server that is down from one with another client address, by its election port.
+    ///
+    /// `isShared`: its client address leads to another member, so that says nothing about it.
+    private mutating func lookForProcess(of server: ServerSpec, isShared: Bool) {
+        switch DialResult(dialing: server.host, port: server.ports.election) {
+        case .accepted:
+            isAtUnknownPort = true
+            failure = ProbeFailure(.unreachable, "it runs, but its client port is unknown")
+        case .refused where isShared:
+            failure = ProbeFailure(.down, "nothing listens at its election port")
+        case .failed(let reason) where isShared:
+            failure = ProbeFailure(.unreachable, "its election port does not answer (\(reason))")
+        case .refused, .failed: break
+        }
     }
 
     private mutating func read(_ answer: ServerAnswer) {

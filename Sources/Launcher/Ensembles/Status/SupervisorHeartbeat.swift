@@ -7,6 +7,11 @@ import SystemCalls
 extension ManagedEnsemble {
     static let heartbeatName = SupervisorNote.fileName
 
+    /// Whether this machine operates the servers of other hosts, and was never asked to supervise them.
+    package var isOnlyAttached: Bool {
+        spec.runtime == .ssh && FileStatus(folder.attachedPath) != nil
+    }
+
     /// Tells the servers that the supervisor works, if the spec asks for one.
     package func writeHeartbeat() {
         guard spec.isSupervised else { return }

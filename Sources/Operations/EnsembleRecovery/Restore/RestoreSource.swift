@@ -190,7 +190,9 @@ struct RestoreSource {
                 "\(lost.counted("later transaction")), up to \(end), will be lost. "
                     ++ (changed.isEmpty ? "They change no znode." : "They concern:"))
             lines += changed.prefix(20).map { "  \(HistoryText.line($0.bytes))" }
-            if changed.count > 20 { lines.append("  and more: \(run: .log, "--data", "…")") }
+            if changed.count > 20 {
+                lines.append("  and \((changed.count - 20).counted("further znode"))")
+            }
         }
         return lines.joined(separator: "\n")
     }

@@ -257,4 +257,13 @@ package final class EnsembleAdoption: ServerRestarter {
         try SetAside.move(
             hidden.path, into: folder.home + "/.returned", as: name, in: POSIXFileSystem())
     }
+
+    /// Whether the ensemble was given back, and the launcher has none of its name now.
+    package static func isReturned(_ folder: EnsembleFolder) -> Bool {
+        let names = (try? POSIXFileSystem().list(folder.home + "/.returned")) ?? []
+        return FileStatus(folder.path) == nil && !isOpen(folder)
+            && names.contains {
+                $0.prefix(upTo: $0.lastIndex(of: ".") ?? $0.endIndex) == folder.name
+            }
+    }
 }

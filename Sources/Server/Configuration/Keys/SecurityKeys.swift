@@ -2,9 +2,9 @@
 ///
 /// Apache ZooKeeper ignores a misspelled key, and reads every flag except `true` as false. Its server
 /// then runs open, and nothing shows that.
-enum SecurityKeys {
+package enum SecurityKeys {
     /// The keys without which a server lets in more callers, or protects them less.
-    static let closing = Set(
+    package static let closing = Set(
         [
             "sessionRequireClientSASLAuth", "enforce.auth.enabled", "enforce.auth.schemes",
             "java.security.auth.login.config", "DigestAuthenticationProvider.enabled",
