@@ -7,7 +7,7 @@ import pytest
 from harness.hosts import Hosts
 from harness.life.members import BAD_HOST, Walk
 from harness.life.slips import purge_and_undo, start_trial, wrong_current_ensemble, wrong_folder, wrong_order
-from harness.life.steps import complete_backup, cure, go_back, live, restore, use_standby
+from harness.life.steps import complete_backup, cure, go_back, live, patch, restore, run_a_job, tidy_up, use_standby
 from harness.life.world import World
 
 pytestmark = [pytest.mark.ours, pytest.mark.budget(1200), pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a full disk")]
@@ -30,6 +30,22 @@ def test_one_step_again_and_again(step, tmp_path):
     try:
         world.begin()
         for _ in range(4):
+            step(world)
+            world.check()
+    finally:
+        world.end()
+
+
+@pytest.mark.parametrize("runtime", ["process", "ssh"])
+def test_retries_and_work_on_hosts(runtime: str, request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> None:
+    if runtime == "ssh":
+        request.getfixturevalue("launcher")
+    world = World(0, runtime, tmp_path, request.getfixturevalue("machines") if runtime == "ssh" else None, None)
+    world.spec |= {"tls": "auto", "backup": {"folder": str(world.backup)}}
+    try:
+        world.begin()
+        world.is_strict = True
+        for step in (tidy_up, patch, run_a_job):
             step(world)
             world.check()
     finally:

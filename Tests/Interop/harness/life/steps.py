@@ -64,6 +64,40 @@ def replace(world: World) -> None:
     world.do("replace", any_server(world)["id"])
 
 
+def tidy_up(world: World) -> None:
+    """The operator replaces a server, and later names it again."""
+    old = any_server(world)["id"]
+    world.do("replace", old)
+    for verb in ("stop", "kill", "restart"):
+        assert world.type(verb, old)[0] == 64
+    world.do("remove", old)
+
+
+def patch(world: World) -> None:
+    """A server is stopped for work on its host, while a job applies the spec and a loop goes on too early."""
+    rows = world.aviary.status()["servers"]
+    first, *others = world.random.sample([row["id"] for row in rows], len(rows))
+    world.do("stop", first)
+    world.check_status()
+    world.do("apply", world.write_spec())
+    if world.hosts or world.spec.keys() & {"tls", "backup", "supervise"}:
+        assert world.type("stop", *others[:(len(rows) - 1) // 2])[0] == 1 and world.look().has_majority
+    world.do("start", first)
+    world.do("restart", *others)
+
+
+def run_a_job(world: World) -> bool | None:
+    """A fresh machine applies the spec, and leaves no supervisor behind."""
+    if not world.hosts:
+        return False
+    own, world.aviary = world.aviary, world.new_machine()
+    assert "aviary attach" in world.type(world.random.choice(["plan", "apply", "check"]), world.write_spec())[2]
+    world.do("attach", world.file, "--key", world.key)
+    world.do("apply", world.file)
+    assert world.aviary.status()["supervisor"]["pid"] is None
+    world.aviary = own
+
+
 def move(world: World) -> bool | None:
     if not world.hosts or not free_hosts(world):
         return False
@@ -306,12 +340,13 @@ def use_standby(world: World) -> bool | None:
 
 STEPS = (apply, scale, replace, move, roll, upgrade, renew, restore, interrupt, kill, lose_host, bring_host_back, fill_disk, lose_folder,
          use_old_copy, two_machines, move_leader, share, revoke, cure, use_standby, go_back, wrong_folder, wrong_current_ensemble,
-         wrong_order)
+         wrong_order, tidy_up, patch, run_a_job)
 
 
 def live(world: World, count: int) -> None:
     try:
         world.begin()
+        world.is_strict = True
         if world.hosts:
             copy_folder(world)
         while count:

@@ -6,6 +6,7 @@ import random
 import re
 import shlex
 import shutil
+import signal
 import threading
 import time
 import uuid
@@ -16,6 +17,7 @@ from .. import clients, closed, places
 from ..hosts import Hosts
 from ..launcher import Launcher
 from ..waiting import eventually
+from . import rules
 
 ADVICE_MAX = 3
 MEMORY = "aviary.memoryLimitMb"
@@ -73,6 +75,10 @@ class World:
         self.guests: list[tuple[closed.Options, bool]] = []
         self.application: Application | None = None
         self.lost_hosts: set[int] = set()
+        # Whether `do` interrupts and repeats commands, and checks the rules.
+        self.is_strict = False
+        self.stopped: set[int] = set()
+        self.addresses: set[str] = set()
         self.last_id, self.began = 3, time.monotonic()
 
     def begin(self) -> None:
@@ -124,9 +130,56 @@ class World:
 
     def do(self, *words: object) -> str:
         """Types a command that has no reason to fail."""
+        if self.is_strict and words[0] in (*rules.GOALS, "roll", "restart") and self.application:
+            return self.do_by_the_rules(*map(str, words))
         code, out, _ = self.type(*words)
         assert code == 0, words
         return out
+
+    def do_by_the_rules(self, *words: str) -> str:
+        """May interrupt the command. Then types it, and a command that names a goal twice."""
+        before = self.look()
+        if words[0] in ("apply", "scale", "replace", "remove", "roll", "start", "stop") and self.random.random() < 0.5:
+            command = self.aviary.begin(*words)
+            time.sleep(self.random.random() ** 2 * 2)
+            command.send_signal(self.random.choice([signal.SIGKILL, signal.SIGINT]))
+            command.communicate(timeout=120)
+            self.say(f"  aviary {' '.join(words)} was interrupted -> {command.returncode}")
+        code, out, _ = self.type(*words)
+        assert code == 0, words
+        self.stopped = {"stop": self.stopped | rules.named(words), "start": self.stopped - rules.named(words), "up": set()}.get(words[0], self.stopped)
+
+        def judged() -> rules.Sight:
+            after = self.look()
+            assert not (broken := rules.goal(words, before, after) + rules.majority(words, before, after)), (words, broken)
+            return after
+        # The others can need a moment to elect a leader.
+        first = eventually(judged, 20, "the rules") if words[0] == "stop" else judged()
+        if words[0] in rules.GOALS:
+            assert not (broken := rules.second_call(first, self.type(*words)[0], self.look())), (words, broken)
+        assert not (broken := rules.stopped_servers(self.stopped, self.look())), (words, broken)
+        return out
+
+    def look(self) -> rules.Sight:
+        """Asks every address that a server has ever had. Only the addresses come from the launcher."""
+        out = self.aviary("status", "--json", "--ensemble", self.spec["ensemble"])[1]
+        self.addresses |= {row["client"] for row in json.loads(out or "{}").get("servers", [])}
+        serving, leader, settings = set(), None, ""
+        for address in self.addresses:
+            with contextlib.suppress(OSError, TypeError):
+                mode, text = re.search(r"Mode: (\w+)", self.ask(address, "srvr"))[1], self.ask(address, "conf")
+                if f"/{self.spec['ensemble']}/" in text and mode in ("leader", "follower"):
+                    serving.add(number := int(re.search(r"serverId=(\d+)", text)[1]))
+                    leader, settings = (number, text) if mode == "leader" else (leader, settings)
+        voters = frozenset(map(int, re.findall(r"^server\.(\d+)=.*participant", settings, re.MULTILINE)))
+        return rules.Sight(voters, frozenset(serving), leader, "".join(re.findall(r"^version=(.*)", settings, re.MULTILINE)))
+
+    def check_status(self) -> None:
+        def is_proved() -> bool:
+            assert not (broken := rules.status(self.aviary.status(), self.look())), broken
+            return True
+        # The two looks are a moment apart.
+        eventually(is_proved, 10, "a status that the servers confirm")
 
     def follow_advice(self, said: str = "") -> None:
         """Types what the message advises, and then what the doctor does, until the doctor is content."""
@@ -158,6 +211,7 @@ class World:
         """The demands after each step."""
         self.follow_advice()
         rows = eventually(self.agreed_status, 60, "a status that agrees with the servers and the spec", every=0.5)
+        self.check_status()
         self.last_id = max(self.last_id, *(row["id"] for row in rows))
         self.application.client.set_hosts(",".join(row["client"] for row in rows))
         written = self.acknowledged.copy()
