@@ -52,6 +52,8 @@ struct EnsembleObserver {
                 if state.holds[place.id] == .stopped, !server.isRunning {
                     server.isStoppedOnPurpose = true
                 }
+                // Only a change can bring back a server whose files say that it was removed.
+                if server.files == .former { server.isStoppedOnPurpose = false }
                 server.mode = server.isRunning ? .init(summary) : nil
                 let figures = answers[index].figures
                 server.connections = figures.count("zk_application_connections")

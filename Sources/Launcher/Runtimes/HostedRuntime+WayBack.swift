@@ -31,7 +31,7 @@ extension HostedRuntime {
         guard let lost else { return nil }
         let id = ServerID(Int64(lost.id))
         // At its new address, the server would not hear of another change, or the launcher not of it.
-        if !view.isSynced(id) { _ = try stop(id, view) }
+        if !view.isSynced(id) { try ensemble().stop([lost.id], restarting: true) }
         spec.servers = spec.servers.map { $0.id == lost.id ? lost : $0 }
         return WayBack(server: id, spec: spec, target: target)
     }

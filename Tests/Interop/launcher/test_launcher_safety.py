@@ -97,7 +97,7 @@ def test_down_does_not_report_a_running_server_as_stopped(aviary, docker):
     code, out, err = aviary("down", "--purge")
     assert code == 1 and "server 1 of d still runs (process 4711)" in err, (out, err)
     assert (folder / "1" / "kept").exists()
-    code, _, err = aviary("restart", "1")
+    code, _, err = aviary("restart", "1", "--accept-outage")
     assert code == 1 and "still runs" in err, err
 
 

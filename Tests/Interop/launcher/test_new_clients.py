@@ -69,13 +69,13 @@ def test_a_setting_in_the_wrong_unit_goes_back(aviary: Launcher) -> None:  # noq
     assert all(map(serves, ports)) and not findings(aviary, "clients-shut-out")
 
 
-@pytest.mark.parametrize("before", ["a stopped server", "an interruption"])
+@pytest.mark.parametrize("before", ["a dead server", "an interruption"])
 def test_a_server_that_has_the_setting_before_the_first_step_goes_back(aviary: Launcher, before: str) -> None:  # noqa: F811
     ports = free_ports()
     aviary.do("up", spec(aviary, ports), "--detach")
     harmful = spec(aviary, ports, **{"jute.maxbuffer": 4})
-    if before == "a stopped server":
-        aviary.do("stop", aviary.one("follower"))
+    if before == "a dead server":
+        aviary.do("kill", aviary.one("follower"))
     else:
         change = aviary.begin("apply", harmful)
         eventually(lambda: not all(map(serves, ports)), 60, "the first restart")

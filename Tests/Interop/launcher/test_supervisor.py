@@ -179,9 +179,9 @@ def test_the_service_starts_the_servers_after_a_loss_of_power(tmp_path) -> None:
         with booted.Machine({"/program": folder}) as machine:
             machine("cp /program/aviary /usr/local/bin; cp /program/*.so* /usr/lib || :; useradd -m ann")
             machine("su - ann -c 'echo \"{servers: 3, backup: {command: no-uploader}}\" >local.yaml'")
-            machine("su - ann -c 'aviary up local.yaml --detach && aviary cli create /kept yes'")
+            machine("su - ann -c '! aviary up local.yaml --detach && aviary cli create /kept yes'")
             install = machine("su - ann -c 'aviary supervise --install'", check=False).partition("Type: sudo ")[2]
-            assert "warning: the backup by command" in machine(f"exec 2>&1; {install}")
+            assert "but the backup by command" in machine(f"exec 2>&1; ! {install}")
             machine("echo BUCKET=nests >/etc/default/aviary-supervisor-local")
             machine.reboot(cleanly=False)
             machine.until("grep -z BUCKET=nests /proc/$(systemctl show --value -p MainPID aviary-supervisor-local)/environ")

@@ -37,7 +37,7 @@ CASES = {
     "ssh.options": Case(["Mistyped=1"], SSH, "mistyped"), "serviceUser": Case(False, SSH),
     "supervise": Case(True), "repair": Case(True), "repair.after": Case("15s", REPAIR), "repair.budget": Case(1, REPAIR),
     "repair.spares": Case(["SPARE"], SSH | REPAIR),
-    "backup": Case("HERE/backup"), "backup.folder": Case("HERE/other", BACKUP), "backup.command": Case("false", BACKUP),
+    "backup": Case("HERE/backup"), "backup.folder": Case("HERE/other", BACKUP), "backup.command": Case("false", BACKUP, "the command ended"),
     "backup.keep": Case("1h", BACKUP), "backup.trial": Case("1m", BACKUP),
     "backup.rotate": Case("1m", {"backup": {"command": "cat >/dev/null"}}),
     "applications": Case({"bank": {"path": "/shop"}}, TLS), "applications.path": Case(["/shop/inner", "/more"], SHOP),

@@ -115,7 +115,7 @@ def test_a_running_ensemble_keeps_its_folder(aviary: Launcher, other: Launcher, 
     write(other, kazoo, "/first", backup)
     spec = spec_of(aviary, backup)
     for words in (["check", spec], ["up", spec, "--detach"], ["apply", spec], ["supervise", "--detach"]):
-        assert "which still runs" in " ".join(said(aviary, *words).split())
+        assert "which still runs" in " ".join(said(aviary, *words, code=1).split())
     aviary.do("doctor", code=1)
     [finding] = errors(aviary)
     eventually(lambda: "still runs" in aviary.status()["backup"]["problem"])
@@ -136,24 +136,24 @@ def test_a_backup_that_stores_nothing_is_named(aviary: Launcher, tmp_path: pathl
     said(aviary, *advised(text, "apply"))
     assert not errors(aviary)
     spec_of(aviary, "{command: no-such-uploader}", "supervise: true\n")
-    assert "no program no-such-uploader" in " ".join(said(aviary, "check", spec).split())
-    assert "the command ended" in said(aviary, "apply", spec)
+    assert "no program no-such-uploader" in " ".join(said(aviary, "check", spec, code=1).split())
+    assert "the command ended" in said(aviary, "apply", spec, code=1)
     eventually(lambda: [each["code"] for each in errors(aviary)] == ["backup-behind"], 60, "the doctor's error", every=1)
 
 
 def test_writes_that_the_command_has_not_stored_outlive_the_servers(aviary: Launcher, kazoo: Callable, tmp_path: pathlib.Path) -> None:
     aviary.environment["TMPDIR"] = str(tmp_path)
     spec = spec_of(aviary, "{command: 'false'}")
-    aviary.do("up", spec, "--detach")
+    aviary.do("up", spec, "--detach", code=1)
     [first] = tmp_path.glob(".aviary-stream-*")
     aviary.do("down")
     # The servers have these writes, so the next backup removes the folder.
-    aviary.do("up", "--detach")
+    aviary.do("up", "--detach", code=1)
     eventually(lambda: not first.exists())
     [second] = tmp_path.glob(".aviary-stream-*")
     write(aviary, kazoo, "/orders", second)
     aviary.do("down", "orders", "--purge", "--no-undo")
-    aviary.do("up", spec, "--detach")
+    aviary.do("up", spec, "--detach", code=1)
     log = aviary.folder / "home/orders/backup.log"
     words = eventually(lambda: advised(log.read_text(), "restore"))
     aviary.do("down")

@@ -78,7 +78,7 @@ def test_the_recipe_of_the_guide(aviary: Launcher, store: Store, kazoo: Callable
     key, commands = re.findall(r"```\w+\n(.*?)```", section, re.DOTALL)[:2]
     spec, recipe = tmp_path / "orders.yaml", "servers: 1\n" + key.replace("5m", "2s")
     spec.write_text(recipe.replace(" --s3-no-check-bucket", ""))
-    aviary.do("up", spec, "--detach")
+    aviary.do("up", spec, "--detach", code=1)
     eventually(lambda: any(each["code"] == "backup-behind" and each["severity"] == "error" for each in json.loads(aviary("doctor", "--json")[1])),
                90, "the doctor's error", every=1)
     assert "CreateBucket" in (tmp_path / "home/orders/backup.log").read_text() and not store("lsf", "admin:backups/orders").stdout

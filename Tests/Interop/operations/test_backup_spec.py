@@ -159,7 +159,7 @@ def test_one_backup_runs_whatever_happens_to_its_supervisors(aviary, supervise, 
         each.kill()
         each.wait()
     os.kill(pid, signal.SIGKILL)
-    aviary.do("restart", "1")
+    aviary.do("restart", "1", "--accept-outage")
     measured(aviary, lambda found: found["lag_seconds"] > 10)
     assert findings(aviary) == ["backup-stopped"] and "does not run" in aviary.do("status")
     last = supervise()

@@ -62,10 +62,10 @@ def wrong_order(world: World) -> None:
         if row is not kept:
             host = world.hosts.state(int(row["client"].partition(":")[0].rpartition(".")[2])) if world.hosts else world.aviary.folder / "home"
             subprocess.run(["rm", "-r", host / name / str(row["id"]) / "data/version-2"], check=True)
-    world.do("start", *(row["id"] for row in rows if row is not kept), "--ensemble", name)
+    assert world.type("start", *(row["id"] for row in rows if row is not kept), "--ensemble", name)[0] == 69
     # Empty servers that found an ensemble wait two seconds for the others.
     assert world.type("wait", "--for", "leader", "--ensemble", name, "--timeout", 4)[0] == 69, "the empty servers have begun a history"
-    world.do("start", kept["id"], "--ensemble", name)
+    assert world.type("start", kept["id"], "--ensemble", name)[0] == 69
     code, out, err = world.type("status", "--ensemble", name)
     assert code == 69, "the empty servers have begun a history"
     for _ in range(2):
