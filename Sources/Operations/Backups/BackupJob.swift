@@ -50,15 +50,6 @@ package struct BackupJob {
         until isOver: (Duration) async -> Bool
     ) async throws {
         let folder = directory.map(Files.absolute) ?? TemporaryBackup.newFolder()
-        var settings = Backup.Settings()
-        settings.command = isSingle ? nil : command
-        settings.rotate = rotate ?? BackupSpec.usualInterval(of: command)
-        settings.trial = trial
-        // The supervisor would start it again, and each start would trust the command and reset the lag.
-        settings.givesUp = report == nil
-        // Without a folder of the user, only the stream keeps anything.
-        settings.keep = directory == nil ? 60_000 : keep?.milliseconds
-        settings.clients = { [source] in source.clients(of: $0) }
         let files = try BackupFiles(at: folder)
         // A single backup has just seen its data on the servers.
         var isStored = true
@@ -118,6 +109,19 @@ package struct BackupJob {
         if let loss = backup.stream?.loss {
             throw LauncherError("the last stream was not stored: \(loss)")
         }
+    }
+
+    private var settings: Backup.Settings {
+        var settings = Backup.Settings()
+        settings.command = isSingle ? nil : command
+        settings.rotate = rotate ?? BackupSpec.usualInterval(of: command)
+        settings.trial = trial
+        // The supervisor would start it again, and each start would trust the command and reset the lag.
+        settings.givesUp = report == nil
+        // Without a folder of the user, only the stream keeps anything.
+        settings.keep = directory == nil ? 60_000 : keep?.milliseconds
+        settings.clients = { [source] in source.clients(of: $0) }
+        return settings
     }
 
     /// Copies the present data, proves it by a trial restore, and only then gives it to the command.

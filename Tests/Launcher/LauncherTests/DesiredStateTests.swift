@@ -96,7 +96,10 @@ private var elsewhere: EnsembleSpec {
     var wanted = desired(3)
     try wanted.replace([2])
     #expect(ids(wanted) == [1, 3, 4])
-    #expect(throws: LauncherError.self) { try wanted.replace([2]) }
+    // The second call continues the change.
+    try wanted.replace([2])
+    #expect(ids(wanted) == [1, 3, 4])
+    #expect(throws: LauncherError.self) { try wanted.replace([9]) }
 }
 
 @Test func `the newest servers leave first, even if one of them leads`() throws {

@@ -105,9 +105,10 @@ private func parse(_ text: String) -> (spec: EnsembleSpec?, problems: [SpecProbl
     #expect(kept.ssh == spec.ssh)
     #expect(kept.runtime == .ssh)
     #expect(
-        HostConnection.ssh("a", try #require(kept.ssh)).suffix(18)
+        HostConnection.ssh("a", try #require(kept.ssh)).suffix(24)
             == [
-                "-o", "A=b c", "-o", "D=e", "-o", "ConnectTimeout=5", "-o",
+                "-o", "A=b c", "-o", "D=e", "-o", "RemoteCommand=none", "-o",
+                "ClearAllForwardings=yes", "-o", "ForwardAgent=no", "-o", "ConnectTimeout=5", "-o",
                 "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3", "-l", "zk", "-p", "2222",
                 "-i", "/k", "--", "a",
             ])

@@ -1,6 +1,7 @@
 import ArgumentParser
 import EnsemblePlan
 import Ensembles
+import Formats
 import Kubernetes
 import Messages
 import Reconciler
@@ -86,16 +87,7 @@ struct PlanCommand: AsyncParsableCommand {
             }
             for each in source.displacements { Program.note(each.line) }
             var json = plan.json(ensemble: name).setting("notApplied", unapplied?.json)
-            if var drift = folder.flatMap(Drift.init(of:)) {
-                drift.displacements = source.displacements
-                json = json.adding(drift.fields)
-                for id in drift.stopped where source.wanted.servers.contains(where: { $0.id == id })
-                {
-                    Program.note(
-                        "Server \(id) stays stopped, as you stopped it. Start it: \(run: .start, id)"
-                    )
-                }
-            }
+            if let folder { json = json.adding(noteDrift(of: source, in: folder)) }
             if hasChanges {
                 json = json.setting("changes", .bool(true)).setting("applications", access?.json)
             }
@@ -108,6 +100,19 @@ struct PlanCommand: AsyncParsableCommand {
             if plan.obstacle != nil { throw ExitCode(ExitStatus.failed.rawValue) }
             if hasChanges { throw ExitCode(ExitStatus.planHasChanges.rawValue) }
         }
+    }
+
+    /// Names the servers that stay stopped, and returns the fields for programs.
+    private func noteDrift(of source: DesiredStateSource, in folder: EnsembleFolder) -> [JSONValue
+        .Field]
+    {
+        guard var drift = Drift(of: folder) else { return [] }
+        drift.displacements = source.displacements
+        for id in drift.stopped where source.wanted.servers.contains(where: { $0.id == id }) {
+            Program.note(
+                "Server \(id) stays stopped, as you stopped it. Start it: \(run: .start, id)")
+        }
+        return drift.fields
     }
 
     private func save(_ plan: ChangePlan, of source: DesiredStateSource, to path: String) throws {
