@@ -139,8 +139,13 @@ def test_a_configuration_with_a_password_stays_private_when_the_server_rewrites_
     assert holders == {"zoo.cfg": 0o600, "zoo.cfg.bak": 0o600}
 
 
-def test_the_java_and_c_clients_take_their_new_passwords(make_server: Any, tmp_path: pathlib.Path) -> None:
-    server = make_server(maxSessionTimeout=10000).start().wait_serving()
+@pytest.mark.parametrize("before", ["off", "b" * 32], ids=["first secret", "rotation"])
+def test_the_java_and_c_clients_take_their_new_passwords(make_server: Any, tmp_path: pathlib.Path, before: str) -> None:
+    server = make_server(maxSessionTimeout=10000)
+    give([server], before)
+    server.start().wait_serving()
+    if before != "off":
+        wait_for([server], "complete")
     trees.create(server.session(timeout_ms=4000), "/c")
     with contextlib.closing(Latches(tmp_path / "latches.txt")) as latches, clients.c_client_held(server.address, "asked", "/c") as writer:
         def writes() -> bool:
@@ -150,6 +155,7 @@ def test_the_java_and_c_clients_take_their_new_passwords(make_server: Any, tmp_p
         latches.times("java", "leads")
         assert writes()
         give([server], "a" * 32)
+        latches.times("java", "RECONNECTED")
         wait_for([server], "complete")
         # From now on, only the new passwords continue these sessions. A C client whose session has expired never writes again.
         server.restart()
