@@ -47,9 +47,9 @@ def write(launcher: Launcher, kazoo: Callable, path: str, backup: pathlib.Path) 
     eventually(lambda: int(json.loads((backup / "status.json").read_text())["zxid"], 16) >= zxid, 60, "the write in the backup")
 
 
-def znodes(launcher: Launcher, kazoo: Callable) -> set[str]:
+def znodes(launcher: Launcher, kazoo: Callable, code: int = 0) -> set[str]:
     """Starts the ensemble, and returns its znodes."""
-    launcher.do("up", "--detach")
+    launcher.do("up", "--detach", code=code)
     client = kazoo(launcher.addresses())
     names = set(client.get_children("/")) - {"zookeeper"}
     client.stop()
@@ -158,4 +158,4 @@ def test_writes_that_the_command_has_not_stored_outlive_the_servers(aviary: Laun
     words = eventually(lambda: advised(log.read_text(), "restore"))
     aviary.do("down")
     aviary.do(*[word for word in words if word != "--plan"])
-    assert znodes(aviary, kazoo) == {"orders"}
+    assert znodes(aviary, kazoo, code=1) == {"orders"}
