@@ -110,8 +110,7 @@ extension Doctor {
             (facts.report, facts.hasSupervisor) = (own, true)
         }
         // A new process inherits the progress of the last one, and must prove its command itself.
-        let age = facts.report.pid.flatMap(ProcessUsage.of)?.ageSeconds ?? .infinity
-        let isNew = age * 1000 <= Double(WallClock.milliseconds() - begun)
+        let isNew = facts.report.started ?? 0 >= begun
         if !facts.report.isGood || facts.report.pid == outdated || isNew {
             let asked = WallClock.milliseconds()
             facts.wait(for: ensemble, seconds: 10) { report in
@@ -119,7 +118,8 @@ extension Doctor {
                 guard outdated == nil || report.pid != outdated, report.written ?? 0 > asked,
                     outdated == nil || report.writer != outdated
                 else { return false }
-                return report.isGood && report.complete ?? 0 > (report.interval > 0 ? begun : asked)
+                let since = report.interval > 0 ? report.started ?? asked : asked
+                return report.isGood && report.complete ?? 0 > since
                     || report.hasCommandFailed
                     || !report.isRunning && report.problem != nil
             }
@@ -268,6 +268,11 @@ extension SpecBackupFacts {
 }
 
 extension BackupReport {
+    /// When the process has started, in milliseconds since 1970.
+    fileprivate var started: Int64? {
+        pid.flatMap(ProcessUsage.of).map { WallClock.milliseconds() - Int64($0.ageSeconds * 1000) }
+    }
+
     fileprivate var isGood: Bool {
         isRunning && problem == nil && delay ?? .max <= BackupStatus.behindMax
     }
