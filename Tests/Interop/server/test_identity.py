@@ -123,7 +123,7 @@ def test_servers_with_empty_disks_do_not_begin_a_new_history(aviary, kazoo):
     aviary.do("stop", 1, 2, 3)
     shutil.rmtree(aviary.local / "1" / "data")
     shutil.rmtree(aviary.local / "2")
-    aviary.do("start", 1, 2)
+    aviary.do("start", 1, 2, code=69)
     eventually(lambda: "This server has no data" in (aviary.local / "1" / "server.log").read_text(), 20, "the log line about the empty disk")
     time.sleep(4)  # New servers would begin a history after two seconds.
     assert all(server["mode"] is None for server in aviary.servers().values())

@@ -227,7 +227,7 @@ def test_a_promise_of_a_later_epoch_has_a_way_out(aviary: Aviary) -> None:
     succeed(aviary, "wait", "--for", "leader")
     promise = folder_of(aviary, 1) / "data" / "version-2" / "acceptedEpoch"
     promise.write_text("99")
-    succeed(aviary, "start", "1")
+    assert aviary("start", "1", "--timeout", "3")[0] == 69
     eventually(lambda: "promised, 99 in version-2/acceptedEpoch. If this repeats" in succeed(aviary, "logs", "1"), 20, "the reason")
     found = finding(aviary, "epochs-wrong")
     assert f"promised epoch 99 in {promise}" in found["text"] and "aviary restart" not in aviary("doctor")[1]
