@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 import subprocess
+import time
 import tempfile
 
 import pytest
@@ -112,6 +113,11 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
         assert ("preAllocSize=54321" in cluster.kubectl("logs", cluster.pod(0))) == (stage == "changed")
         assert secrets() == first
         say(f"last Helm release, {stage}: {writer.pause()} s")
+        if stage == "upgraded":
+            eventually(lambda: all("The secret is required" in cluster.kubectl("logs", cluster.pod(each)) for each in range(count)), 120, "the secret", 2)
+        # The backup pauses until the kubelet has brought it a new secret, or has taken it away.
+        now = time.time() * 1000
+        eventually(lambda: json.loads(in_backup("backup", "--status", "/backup/zookeeper", "--json"))["completeMs"] > now, 240, "a backup in step", 2)
         # By default the shell waits only 5 s for a session.
         cluster.aviary(0, "cli", "-waitforconnection", "create", f"/{stage}", stage)
         seen = eventually(lambda: json.loads(in_backup("history", f"/{stage}", "--data", "/backup/zookeeper", "--json")), 180, "the backup", 2)
@@ -136,7 +142,6 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
     cluster.helm(values)
     reach("upgraded", 3, places.aviary_binary())
     assert "secret" in cluster.get("secret", f"{cluster.name}-servers")["data"]
-    eventually(lambda: all("The secret is required" in cluster.kubectl("logs", cluster.pod(each)) for each in (1, 2)), 120, "the secret", 2)
     restore("installed")
     cluster.helm(values | {"replicaCount": 4, "config": {"preAllocSize": 54321}})
     reach("changed", 4, places.aviary_binary())
