@@ -43,3 +43,27 @@ public enum P256 {
         }
     }
 }
+public enum Curve25519 {
+    public enum KeyAgreement {
+        public struct PublicKey: Sendable {
+            public init(rawRepresentation: [UInt8]) throws {}
+            public var rawRepresentation: [UInt8] {}
+        }
+        public struct PrivateKey: Sendable {
+            public init() {}
+            public var publicKey: PublicKey {}
+        }
+    }
+}
+public enum HPKE {
+    public struct Ciphersuite: Sendable { public static var Curve25519_SHA256_ChachaPoly: Ciphersuite {} }
+    public struct Sender {
+        public init(recipientKey: Curve25519.KeyAgreement.PublicKey, ciphersuite: Ciphersuite, info: [UInt8]) throws {}
+        public var encapsulatedKey: [UInt8] {}
+        public mutating func seal(_ message: [UInt8]) throws -> [UInt8] {}
+    }
+    public struct Recipient {
+        public init(privateKey: Curve25519.KeyAgreement.PrivateKey, ciphersuite: Ciphersuite, info: [UInt8], encapsulatedKey: [UInt8]) throws {}
+        public mutating func open(_ ciphertext: [UInt8]) throws -> [UInt8] {}
+    }
+}
