@@ -21,6 +21,8 @@ package final class Backup {
         package var givesUp = true
         /// Finds where the members tell of their clients, as far as this program can ask or read it.
         package var clients: @Sendable (Membership) -> [ClientSource] = { _ in [] }
+        /// Whether there is a file with the servers' secret, which can appear while the backup runs.
+        var hasSecretFile: @Sendable () -> Bool = { false }
 
         /// Creates the settings of a backup that keeps everything.
         package init() {}
@@ -159,6 +161,7 @@ package final class Backup {
         writeStatus()
         guard now >= nextUpkeep else { return }
         nextUpkeep = now + 1
+        if !ensemble.hasSecretFile, settings.hasSecretFile() { try await perform(.findMembers) }
         upkeep(now, wall)
     }
 

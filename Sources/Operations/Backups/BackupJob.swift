@@ -33,7 +33,11 @@ package struct BackupJob {
         var note =
             LauncherFile.firstLine(path).flatMap(BackupNote.init)
             ?? BackupNote(complete: WallClock.milliseconds(), tried: 0, hasPassed: true)
-        report = { status, delivered in
+        report = { [source] status, delivered in
+            note.secret =
+                source.besideSecret.flatMap {
+                    try? ServerSecret(BackupSource.text($0), file: $0).id
+                } ?? 0
             note.complete = delivered ?? note.complete
             if let trial = status.trial {
                 (note.tried, note.hasPassed) = (trial.time, trial.problem == nil)
@@ -121,6 +125,7 @@ package struct BackupJob {
         // Without a folder of the user, only the stream keeps anything.
         settings.keep = directory == nil ? 60_000 : keep?.milliseconds
         settings.clients = { [source] in source.clients(of: $0) }
+        settings.hasSecretFile = { [source] in source.besideSecret != nil }
         return settings
     }
 

@@ -35,12 +35,15 @@ package struct BackupSource: Sendable {
         (self.home, self.own) = (home, own)
     }
 
+    /// The secret file beside the zoo.cfg; nil while there is none.
+    var besideSecret: String? {
+        config.map(SecretFile.path).flatMap { FileStatus($0) == nil ? nil : $0 }
+    }
+
     /// Returns the members of the ensemble at this time.
     func find() async throws -> ObservedEnsemble {
         var found = try await findMembers()
-        let beside = config.map(SecretFile.path).flatMap { FileStatus($0) == nil ? nil : $0 }
-        let isNamed = found.settings.contains { $0.key == SecretFile.key }
-        if let file = secret ?? (isNamed ? nil : beside) {
+        if let file = secret ?? (found.hasSecretFile ? nil : besideSecret) {
             found.settings.append(ConfigEntry(key: SecretFile.key, value: Files.absolute(file)))
         }
         return found

@@ -30,6 +30,8 @@ package struct ObservedEnsemble: Equatable, Sendable {
     /// The identity that the launcher has given to the ensemble; nil for others.
     package var identity: String? { settings.last { $0.key == "aviary.ensemble" }?.value }
 
+    var hasSecretFile: Bool { settings.contains { $0.key == SecretFile.key } }
+
     /// Keys that servers of one ensemble share.
     private static let shared: Set<String> = [
         "tickTime", "initLimit", "syncLimit", "cnxTimeout", "connectToLearnerMasterLimit",

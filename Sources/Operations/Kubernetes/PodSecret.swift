@@ -16,9 +16,12 @@ final class PodSecret {
     private let path: String
     /// The Secret that was read last; nil if the annotation has named none.
     private var source: String?
+    /// The last good secret that the Secret has had.
+    private var seen: String?
     /// What this process has written into the file.
     private var written: String?
     private var next = 0.0
+    private var delay = SecretDelay()
     private(set) var warning: String?
 
     /// `configuration` is the path of the server's zoo.cfg.
@@ -36,8 +39,14 @@ final class PodSecret {
         do {
             var wanted = SecretFile.off
             if let name { wanted = try await read(name) }
-            if wanted != written { try LauncherFile.write(wanted + "\n", to: path) }
-            (written, warning) = (wanted, nil)
+            // The server would not start again with a file that it cannot read.
+            let secret = try ServerSecret(wanted, file: name ?? path)
+            (seen, warning) = (wanted, nil)
+            let backup =
+                name == nil || set.wishes["backup"] == nil ? nil : context.volume.backupNote
+            guard wanted != written, !delay.holds(secret, for: backup, now: now) else { return }
+            try LauncherFile.write(wanted + "\n", to: path)
+            written = wanted
         } catch {
             warning = "the secret between the servers does not follow its Secret: \(error)"
         }
@@ -48,13 +57,10 @@ final class PodSecret {
         let object = try await context.api.update(.secrets, name) { object in
             guard object["data"]?[PodSecret.key] == nil else { return [] }
             // A user empties the Secret to get a new secret. A tool that replaces it means no change.
-            let kept = object.isMarkedFilled || written == SecretFile.off ? nil : written
+            let kept = object.isMarkedFilled || seen == SecretFile.off ? nil : seen
             let text = kept ?? SecretFile.random()
             return [JSONValue.Field(PodSecret.key, JSONValue(secret: text.utf8))]
         }
-        let text = object.secretText(PodSecret.key) ?? ""
-        // The server would not start again with such a file.
-        _ = try ServerSecret(text, file: name)
-        return text
+        return object.secretText(PodSecret.key) ?? ""
     }
 }

@@ -114,13 +114,13 @@ final class PodUpkeep {
 
     /// Fetches the backup's note in the background, and judges the last one.
     private func backupWarnings(service: String?) -> [String] {
-        let path = context.volume.directories.data + "/" + BackupNote.fileName
+        let path = context.volume.backupNotePath
         guard let service else {
             try? Files.removeFile(path)
             return []
         }
         let now = WallClock.milliseconds()
-        guard let note = LauncherFile.firstLine(path).flatMap(BackupNote.init) else {
+        guard let note = context.volume.backupNote else {
             // A backup that never starts is behind from now on.
             LauncherFile.writeNote(
                 BackupNote(complete: now, tried: 0, hasPassed: true).text, to: path,

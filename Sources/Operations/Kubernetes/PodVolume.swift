@@ -1,6 +1,7 @@
 import AviaryRecords
 import Configuration
 import ContainerImage
+import ServerCore
 import ServerHosts
 import Storage
 import SystemCalls
@@ -17,6 +18,11 @@ struct PodVolume {
         directories = DataDirectories(
             data: plan.storage.first ?? "/data", dataLog: plan.storage.last)
     }
+
+    var backupNotePath: String { directories.data + "/" + BackupNote.fileName }
+
+    /// What the backup has told this pod last.
+    var backupNote: BackupNote? { LauncherFile.firstLine(backupNotePath).flatMap(BackupNote.init) }
 
     /// Both directories, that of the logs first.
     private var folders: [String] {

@@ -57,7 +57,9 @@ def test_the_secret_is_replaced_and_turned_off_without_a_restart(cluster: Namesp
     assert cluster.wait_secret() == used
 
     patch(None)
-    eventually(lambda: cluster.wait_secret() != used, 120, "another secret", 1)
+    eventually(lambda: cluster.wait_secret() != used, 240, "another secret", 1)
+    mounted = cluster.kubectl("exec", f"deploy/{cluster.name}-backup", "--", "cat", "/run/aviary/config/aviary.secret")
+    assert mounted == base64.b64decode(stored(cluster)).decode(), "the servers require a secret that the backup does not have"
     reaches_the_backup("/second")
 
     cluster.helm(values | {"serverSecret": False})

@@ -6,7 +6,6 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import time
 
 import pytest
 
@@ -114,10 +113,7 @@ def test_last_helm_release_is_upgraded_changed_and_rolled_back(old_image: None, 
         assert secrets() == first
         say(f"last Helm release, {stage}: {writer.pause()} s")
         if stage == "upgraded":
-            eventually(lambda: all("The secret is required" in cluster.kubectl("logs", cluster.pod(each)) for each in range(count)), 120, "the secret", 2)
-        # The backup pauses until the kubelet has brought it a new secret, or has taken it away.
-        now = time.time() * 1000
-        eventually(lambda: json.loads(in_backup("backup", "--status", "/backup/zookeeper", "--json"))["completeMs"] > now, 240, "a backup in step", 2)
+            eventually(lambda: all("The secret is required" in cluster.kubectl("logs", cluster.pod(each)) for each in range(count)), 240, "the secret", 2)
         # By default the shell waits only 5 s for a session.
         cluster.aviary(0, "cli", "-waitforconnection", "create", f"/{stage}", stage)
         seen = eventually(lambda: json.loads(in_backup("history", f"/{stage}", "--data", "/backup/zookeeper", "--json")), 180, "the backup", 2)

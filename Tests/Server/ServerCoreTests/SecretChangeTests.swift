@@ -116,6 +116,9 @@ struct SecretChangeTests {
             #expect(ensemble.servers[0].awaited == [ServerID(2)])
             #expect(ensemble.servers[0].logsIn(at: ServerID(1)) == true)
             #expect(ensemble.servers[0].logsIn(at: ServerID(2)) == (isOld ? false : nil))
+            var backup = ensemble.servers[0]
+            for id in 1...2 { backup.forgetRefusal(of: ServerID(Int64(id))) }
+            #expect(backup.logsIn(at: ServerID(1)) == true && backup.logsIn(at: ServerID(2)) == nil)
             (ensemble.old, ensemble.down) = ([], [])
             ensemble.want(try .named("a"))
             ensemble.run(seconds: 2)

@@ -67,6 +67,11 @@ package struct SecretChange: Sendable {
         if isNews, state.phase < .required, awaited.isEmpty { askAgain(now) }
     }
 
+    /// Forgets that a member knew no secret, so that the next dial asks it again.
+    package mutating func forgetRefusal(of server: ServerID) {
+        if reports[server]?.isProved == false { reports[server] = nil }
+    }
+
     /// Ends the change, because no session can have a former password any more.
     package mutating func formerPasswordsHaveExpired(now: Int64) {
         if state.phase == .required { advance(to: .complete, now) }

@@ -10,6 +10,8 @@ package struct BackupNote: Equatable, Sendable {
     /// The time of the last trial restore; 0 before the first one.
     package var tried: Int64
     package var hasPassed: Bool
+    /// The id of the servers' secret that the backup has; 0 for none.
+    package var secret: Int64 = 0
 
     package init(complete: Int64, tried: Int64, hasPassed: Bool) {
         (self.complete, self.tried, self.hasPassed) = (complete, tried, hasPassed)
@@ -17,12 +19,16 @@ package struct BackupNote: Equatable, Sendable {
 
     /// Reads the file; later releases may add words.
     package init?(_ text: String) {
-        let numbers = text.split(whereSeparator: \.isWhitespace).prefix(3).compactMap { Int64($0) }
-        guard numbers.count == 3, numbers.allSatisfy({ $0 >= 0 }) else { return nil }
-        self.init(complete: numbers[0], tried: numbers[1], hasPassed: numbers[2] == 1)
+        let numbers = text.split(whereSeparator: \.isWhitespace).prefix(4).map { Int64($0) }
+        let known = numbers.prefix(3).compactMap(\.self)
+        guard known.count == 3, known.allSatisfy({ $0 >= 0 }) else { return nil }
+        self.init(complete: known[0], tried: known[1], hasPassed: known[2] == 1)
+        if numbers.count == 4 { secret = numbers[3] ?? 0 }
     }
 
-    package var text: String { "\(complete) \(tried) \(hasPassed ? 1 : 0)\n" }
+    package var text: String {
+        "\(complete) \(tried) \(hasPassed ? 1 : 0)\(secret == 0 ? "" : " \(secret)")\n"
+    }
 
     func samples(at now: Int64) -> [MetricSample] {
         func age(_ time: Int64) -> MetricValue { .gauge((max(now, time) - time) / 1000) }

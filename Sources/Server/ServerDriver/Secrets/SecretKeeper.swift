@@ -131,6 +131,8 @@ final class SecretKeeper {
 
     /// Calls `dial` as soon as it is known whether it must log in.
     func whenKnown(_ other: ServerID, dial: @escaping () -> Void) {
+        // A server that gets a secret tells the members, but no backup.
+        if !stores { change.forgetRefusal(of: other) }
         guard change.logsIn(at: other) == nil else { return dial() }
         dials[other, default: []].append(dial)
         if dials[other]?.count == 1 { ask(other) }
