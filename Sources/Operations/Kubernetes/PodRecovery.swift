@@ -46,6 +46,13 @@ package struct PodRecovery {
         recovery = try ExternalRecovery(request, output)
     }
 
+    /// Whether a recovery is in force, and this pod is about to start with it or the ensemble serves.
+    package static func isDone(in pod: Pod, serves: () -> Bool) async throws -> Bool {
+        let record = ClusterRecord(try await KubernetesAPI().get(.configMaps, pod.recordName))
+        guard record.isRecovered, let (plan, _) = Container.running else { return false }
+        return try PodVolume(plan).facts().recovered.contains { $0 == record.identity } || serves()
+    }
+
     package func perform() async throws {
         let identity = "\(pod.set).\(randomWord())"
         try recovery.write(to: volume.recovered(as: identity))

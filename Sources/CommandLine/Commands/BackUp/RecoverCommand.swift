@@ -5,6 +5,7 @@ import Ensembles
 import Formats
 import Kubernetes
 import Messages
+import ServerProbes
 import SystemCalls
 
 /// The subcommand `aviary recover --lost ID,ID… [--plan]`.
@@ -177,6 +178,17 @@ struct RecoverCommand: AsyncParsableCommand {
     }
 
     private func recover(_ pod: Pod, _ request: RecoveryRequest) async throws {
+        func serves() -> Bool {
+            guard let own = ensemble.ownServer, let spec = try? own.spec() else { return false }
+            ClientSecurity.ofEnvironment = own.securityOfMembers
+            pod.followAddresses()
+            return EnsembleStatus.external(spec).hasQuorum
+        }
+        if !isOnlyPlanned, try await PodRecovery.isDone(in: pod, serves: serves) {
+            return output.show(
+                .fields(["ensemble": .string(pod.set)]),
+                "\(pod.set) has been recovered already, so nothing was changed")
+        }
         let recovery = try await PodRecovery(pod, request, .terminal)
         let report = recovery.text
         if isOnlyPlanned { return output.show(.object(report.fields), report.text) }
