@@ -71,7 +71,11 @@ package final class SpecBackup {
         report.complete = delivered ?? report.complete
         report.problem = status.problem ?? status.command
         report.trial = status.trial ?? report.trial
-        (report.hasCommandFailed, report.isCopying) = (status.command != nil, status.isCopying)
+        let isUploading =
+            report.problem == nil && delivered ?? 0 < report.time
+            && status.behind(at: status.written) ?? .max <= BackupStatus.behindMax
+        report.hasCommandFailed = status.command != nil
+        report.isCopying = status.isCopying || isUploading
         guard MonotonicClock.seconds() >= nextReport else { return }
         nextReport = MonotonicClock.seconds() + 1
         do {

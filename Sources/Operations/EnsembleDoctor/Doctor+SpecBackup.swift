@@ -88,7 +88,9 @@ extension Doctor {
         guard var facts = SpecBackupFacts(of: ensemble) else { return nil }
         if facts.report.problem == nil, !facts.report.isRunning || facts.report.delay ?? 0 > 10_000
         {
-            facts.wait(for: ensemble, seconds: 5) {
+            facts.wait(for: ensemble) { _, seconds in
+                seconds < 5
+            } until: {
                 !$0.isRunning && $0.problem != nil || $0.isGood
             }
         }
@@ -97,11 +99,12 @@ extension Doctor {
 
     /// Returns what a command must say about the spec's backup, and why it fails, after it has started the supervisor.
     ///
-    /// It waits until the backup works or fails, for ten seconds at most. `begun` is the start of the
-    /// command. `outdated` is the process that runs the backup with a former key.
+    /// It waits until the backup works or fails. `begun` is the start of the command. `outdated` is the
+    /// process that runs the backup with a former key. `goOn` gets the seconds that it has waited.
     package static func startedBackup(
-        of ensemble: ManagedEnsemble, since begun: Int64, outdated: Int32? = nil
-    ) -> (notes: [Message], failure: Finding?) {
+        of ensemble: ManagedEnsemble, since begun: Int64, outdated: Int32?,
+        goOn: (Double) throws -> Void
+    ) rethrows -> (notes: [Message], failure: Finding?) {
         guard var facts = SpecBackupFacts(of: ensemble) else { return ([], nil) }
         // The supervisor of this machine is about to take the backup over.
         if SupervisorProcess(facts.folder) != nil, ensemble.supervisorElsewhere == nil,
@@ -111,9 +114,14 @@ extension Doctor {
         }
         // A new process inherits the progress of the last one, and must prove its command itself.
         let isNew = facts.report.started ?? 0 >= begun
+        var isLate = false
         if !facts.report.isGood || facts.report.pid == outdated || isNew {
             let asked = WallClock.milliseconds()
-            facts.wait(for: ensemble, seconds: 10) { report in
+            var patience = BackupPatience(outdated: outdated)
+            isLate = try facts.wait(for: ensemble) { report, seconds in
+                try goOn(seconds)
+                return patience.lasts(report, after: seconds)
+            } until: { report in
                 // What an earlier process has written says nothing about this one.
                 guard outdated == nil || report.pid != outdated, report.written ?? 0 > asked,
                     outdated == nil || report.writer != outdated
@@ -125,7 +133,7 @@ extension Doctor {
             }
         }
         var findings = examine(backup: facts)
-        if findings.isEmpty, facts.report.complete == nil, facts.report.elsewhere == nil {
+        if findings.isEmpty, facts.report.complete == nil || isLate, facts.report.elsewhere == nil {
             let status: Message = "\(run: .status, "--ensemble", facts.folder.name)"
             findings = [
                 Finding("backup-behind", .warning, "the \(facts.report.summary)", remedy: status)
@@ -134,11 +142,11 @@ extension Doctor {
         let moves = ensemble.spec.backup?.folder.map { BackupHandover.moves(in: $0, since: begun) }
         // With `supervise: false`, the operator starts the supervisor after this command.
         let isExpected = facts.hasSupervisor || !facts.forbidsSupervisor || facts.obstacle != nil
-        // A backup that is behind without a problem is still catching up.
+        // This command has not waited for a backup that is behind without a problem.
         let isWorking = facts.report.isRunning && facts.report.problem == nil
         let failure = findings.first {
-            isExpected && !(isWorking && $0.code == "backup-behind")
-                && ($0.severity == .error || facts.report.hasCommandFailed)
+            if $0.code == "backup-behind", isLate || isWorking { return isExpected && isLate }
+            return isExpected && ($0.severity == .error || facts.report.hasCommandFailed)
         }
         return ((moves ?? []) + findings.filter { $0 != failure }.map(\.warning), failure)
     }
@@ -255,15 +263,23 @@ extension SpecBackupFacts {
     }
 
     /// Reads the report again until it is settled, unless nothing is going to start a backup here.
+    ///
+    /// - Returns: Whether the time has run out; `lasts` gets the seconds since the call.
+    @discardableResult
     fileprivate mutating func wait(
-        for ensemble: ManagedEnsemble, seconds: Double, until isSettled: (BackupReport) -> Bool
-    ) {
-        guard obstacle == nil, !isExcused, hasSupervisor, report.elsewhere == nil else { return }
-        let end = MonotonicClock.seconds() + seconds
-        while !isSettled(report), MonotonicClock.seconds() < end {
+        for ensemble: ManagedEnsemble, while lasts: (BackupReport, Double) throws -> Bool,
+        until isSettled: (BackupReport) -> Bool
+    ) rethrows -> Bool {
+        guard obstacle == nil, !isExcused, hasSupervisor, report.elsewhere == nil else {
+            return false
+        }
+        let begun = MonotonicClock.seconds()
+        while !isSettled(report) {
+            guard try lasts(report, MonotonicClock.seconds() - begun) else { return true }
             MonotonicClock.sleep(milliseconds: 50)
             report = ensemble.ownBackupReport ?? report
         }
+        return false
     }
 }
 

@@ -163,6 +163,17 @@ def test_errors_name_the_missing_image_and_the_right_option(launcher, tmp_path):
     assert "--image NAME" in launcher("roll", "--binary", "/bin/true", code=64)
 
 
+def test_no_restart_stops_a_container_whose_image_is_gone(launcher, tmp_path):
+    engine, image = launcher.engine, f"localhost/aviary-{NAME}:gone"
+    engine("tag", engine.image, image)
+    launcher("up", write_spec(tmp_path / "spec.yaml", image, {1: places.free_port()}), "--detach")
+    engine("rmi", image)
+    started = engine("inspect", "--format", "{{.State.StartedAt}} {{.State.Running}}", *containers(engine))
+    for verb in ("restart", "roll"):
+        assert "there is no image" in launcher(verb, 1, "--accept-outage", code=1)
+    assert engine("inspect", "--format", "{{.State.StartedAt}} {{.State.Running}}", *containers(engine)) == started
+
+
 def test_a_backup_reaches_servers_whose_ports_are_not_published(launcher, kazoo, tmp_path):
     engine, folder, out = launcher.engine, tmp_path / "backup", tmp_path / "stream.tar"
     port = places.free_port()

@@ -204,6 +204,32 @@ def test_a_stream_to_an_object_store_counts_when_it_is_stored(aviary: Launcher) 
     assert "the last stream was not stored" in aviary("down")[2]
 
 
+def test_up_and_apply_wait_for_a_slow_first_upload(aviary: Launcher) -> None:
+    def backup(code: int) -> pathlib.Path:
+        return spec(aviary, backup={"command": f"cat >/dev/null; sleep 13; exit {code}", "rotate": "5m"})
+    code, _, err = aviary("up", backup(7), "-d")
+    assert code == 1 and "Waiting until the backup" in err and "the command ended" in err, err
+    aviary.do("apply", backup(0))
+    assert aviary.status()["backup"]["completeMs"]
+
+
+def test_the_same_command_continues_an_interrupted_roll(aviary: Launcher) -> None:
+    def pids() -> list[int]:
+        return [row["pid"] for row in aviary.servers().values()]
+    aviary.do("up", spec(aviary), "-d")
+    first = pids()
+    command = aviary.begin("roll")
+    next(line for line in command.stderr if line.startswith("[2/"))
+    command.kill()
+    command.communicate()
+    restarted = set(pids()) - set(first) - {None}
+    aviary.do("roll")
+    second = pids()
+    assert restarted & set(second) and not set(first) & set(second) and not aviary.status()["openChange"]
+    aviary.do("roll")
+    assert not set(second) & set(pids())
+
+
 def test_a_script_fails_if_any_of_its_commands_fails(aviary: Launcher) -> None:
     aviary.do("up", "-d", "-n", 1)
 

@@ -188,6 +188,7 @@ def test_an_adoption_can_be_killed_and_leads_back_to_apache(site, kind):
         assert site.running() == files
         interrupt(site, *site.adoption)
         site.do(*site.adoption)
+        assert "nothing to change" in site.do(*site.adoption)
         assert site.running() == ADOPTED and "adopt --back" in site.do(*takeover, "--back", code=1)
         assert site.hosts[1]("grep -sv '^#' /etc/cron.d/zk || :") == ""
         site.spec.write_text(site.spec.read_text() + "supervise: true\n")
@@ -195,6 +196,7 @@ def test_an_adoption_can_be_killed_and_leads_back_to_apache(site, kind):
         site.do("roll")
         interrupt(site, "adopt", "--back")
         site.do("adopt", "--ensemble", "orders", "--back")
+        assert "nothing to change" in site.do("adopt", "--ensemble", "orders", "--back")
         assert site.running() == files and site.hosts[1](starts, check=False) == taken
         site.do(*takeover, "--back")
         assert site.running() == files and site.hosts[1](starts, check=False) == first

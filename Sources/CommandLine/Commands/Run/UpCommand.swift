@@ -128,7 +128,7 @@ struct UpCommand: AsyncParsableCommand {
             CommandHints.concern(folder.name, in: ensemble.place.home)
             if detach {
                 try Upkeep(folder).adjustSupervisor()
-                try Upkeep(folder).requireBackup(since: wallBegun, outdated: outdated)
+                try Upkeep(folder).requireBackup(since: wallBegun, outdated: outdated, interruption)
             } else {
                 for note in Doctor.backupForecast(of: try ManagedEnsemble(folder)) {
                     Program.note(note)

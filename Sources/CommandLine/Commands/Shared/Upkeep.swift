@@ -78,9 +78,18 @@ struct Upkeep {
     }
 
     /// Throws if the spec's backup does not work, and says where an older backup in its folder has gone.
-    func requireBackup(since begun: Int64, outdated: Int32? = nil) throws {
+    func requireBackup(
+        since begun: Int64, outdated: Int32? = nil, _ interruption: Interruption? = nil
+    ) throws {
         guard let ensemble = try? ManagedEnsemble(folder) else { return }
-        let result = Doctor.startedBackup(of: ensemble, since: begun, outdated: outdated)
+        var isTold = false
+        let result = try Doctor.startedBackup(of: ensemble, since: begun, outdated: outdated) {
+            if interruption?.hasCome == true {
+                throw LauncherError(.interrupted, "interrupted: the servers and the backup run on")
+            }
+            guard $0 > 5, !exchange(&isTold, with: true) else { return }
+            Program.note("Waiting until the backup has stored the data. Ctrl-C ends only the wait.")
+        }
         for note in result.notes { Program.note(note) }
         guard let failure = result.failure else { return }
         throw LauncherError(

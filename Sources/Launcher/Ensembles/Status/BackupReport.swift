@@ -68,7 +68,7 @@ package struct BackupReport: Equatable, Sendable {
     package var isRunning = false
     /// Whether the backup's command has failed or reads nothing, and has not worked since.
     package var hasCommandFailed = false
-    /// Whether the backup gets the whole tree now, which can take long.
+    /// Whether the backup gets the whole tree now, or its command the first stream; both can take long.
     package var isCopying = false
     /// The process that has written the file; nil for one of an earlier release.
     package var writer: Int32?
