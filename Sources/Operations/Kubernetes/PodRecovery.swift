@@ -46,10 +46,10 @@ package struct PodRecovery {
         recovery = try ExternalRecovery(request, output)
     }
 
-    /// Whether a recovery is in force, and this pod is about to start with it or the ensemble serves.
+    /// Whether this pod is about to start with a recovered history, or the ensemble serves.
     package static func isDone(in pod: Pod, serves: () -> Bool) async throws -> Bool {
         let record = ClusterRecord(try await KubernetesAPI().get(.configMaps, pod.recordName))
-        guard record.isRecovered, let (plan, _) = Container.running else { return false }
+        guard record.members != nil, let (plan, _) = Container.running else { return false }
         return try PodVolume(plan).facts().recovered.contains { $0 == record.identity } || serves()
     }
 

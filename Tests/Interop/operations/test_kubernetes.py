@@ -248,7 +248,7 @@ def test_recovery_from_one_volume_and_from_the_backup(cluster: Namespace) -> Non
     cluster.wait_members(3)
     assert [cluster.ask(each, "/precious")["/precious"] for each in range(3)] == ["kept"] * 3
     starts = cluster.starts()
-    assert "recovered already" in cluster.aviary(1, "recover", "--accept-loss") and cluster.starts() == starts
+    assert "serves already" in cluster.aviary(1, "recover", "--accept-loss") and cluster.starts() == starts
 
     def backup(*words: str) -> str:
         return cluster.kubectl("exec", f"deploy/{cluster.name}-backup", "--", "aviary", *words)

@@ -179,7 +179,10 @@ struct RecoverCommand: AsyncParsableCommand {
 
     private func recover(_ pod: Pod, _ request: RecoveryRequest) async throws {
         func serves() -> Bool {
-            guard let own = ensemble.ownServer, let spec = try? own.spec() else { return false }
+            // Success must not suggest that the servers have the data of a named copy.
+            guard also.isEmpty, let own = ensemble.ownServer, let spec = try? own.spec() else {
+                return false
+            }
             ClientSecurity.ofEnvironment = own.securityOfMembers
             pod.followAddresses()
             return EnsembleStatus.external(spec).hasQuorum
@@ -187,7 +190,7 @@ struct RecoverCommand: AsyncParsableCommand {
         if !isOnlyPlanned, try await PodRecovery.isDone(in: pod, serves: serves) {
             return output.show(
                 .fields(["ensemble": .string(pod.set)]),
-                "\(pod.set) has been recovered already, so nothing was changed")
+                "\(pod.set) serves already, or is about to, so nothing was changed")
         }
         let recovery = try await PodRecovery(pod, request, .terminal)
         let report = recovery.text
