@@ -2,12 +2,12 @@ import Ensembles
 
 /// Decides how long a command waits for a backup that has neither stored the data nor failed.
 struct BackupPatience {
-    /// The seconds in which the supervisor must start the backup, and in which a problem must go away.
+    /// The seconds in which the supervisor must start the backup.
     private static let start = 10.0
-    /// The seconds in which a backup that runs must reach the servers.
-    private static let connection = 60.0
-    /// The seconds in which a backup with a former key stores its last stream, or gives up.
-    private static let lastStream = 630.0
+    /// The seconds in which a backup that runs must reach the servers; it tries at least once a minute.
+    private static let connection = 70.0
+    /// The seconds for the last stream of a backup with a former key, and for a copy that has a problem.
+    private static let doubt = 630.0
 
     private let outdated: Int32?
     /// When the backup was last seen at work.
@@ -17,9 +17,13 @@ struct BackupPatience {
     init(outdated: Int32?) { self.outdated = outdated }
 
     mutating func lasts(_ report: BackupReport, after seconds: Double) -> Bool {
-        let isAtWork = report.pid == outdated ? seconds < Self.lastStream : report.isCopying
-        if report.isRunning, isAtWork { progress = seconds }
-        let isConnecting = report.isRunning && report.problem == nil
-        return seconds - progress < (isConnecting ? Self.connection : Self.start)
+        guard report.isRunning else { return seconds - progress < Self.start }
+        let isCopying = report.isCopying && report.time - (report.written ?? 0) < 10_000
+        if isCopying && report.problem == nil
+            || (isCopying || report.pid == outdated) && seconds < Self.doubt
+        {
+            progress = seconds
+        }
+        return seconds - progress < Self.connection
     }
 }

@@ -115,7 +115,7 @@ extension Doctor {
         // A new process inherits the progress of the last one, and must prove its command itself.
         let isNew = facts.report.started ?? 0 >= begun
         var isLate = false
-        if !facts.report.isGood || facts.report.pid == outdated || isNew {
+        if !facts.report.isGood || facts.report.isCopying || facts.report.pid == outdated || isNew {
             let asked = WallClock.milliseconds()
             var patience = BackupPatience(outdated: outdated)
             isLate = try facts.wait(for: ensemble) { report, seconds in
@@ -127,7 +127,8 @@ extension Doctor {
                     outdated == nil || report.writer != outdated
                 else { return false }
                 let since = report.interval > 0 ? report.started ?? asked : asked
-                return report.isGood && report.complete ?? 0 > since
+                // An upload can take longer than the lag that counts as good.
+                return report.isRunning && report.problem == nil && report.complete ?? 0 > since
                     || report.hasCommandFailed
                     || !report.isRunning && report.problem != nil
             }

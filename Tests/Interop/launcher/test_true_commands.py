@@ -209,6 +209,11 @@ def test_up_and_apply_wait_for_a_slow_first_upload(aviary: Launcher) -> None:
         return spec(aviary, backup={"command": f"cat >/dev/null; sleep 13; exit {code}", "rotate": "5m"})
     code, _, err = aviary("up", backup(7), "-d")
     assert code == 1 and "Waiting until the backup" in err and "the command ended" in err, err
+    command = aviary.begin("apply", backup(8))
+    next(line for line in command.stderr if "Waiting until the backup" in line)
+    command.terminate()
+    assert command.wait(60) == 130, command.communicate()
+    aviary.do("apply", backup(8), code=1)
     aviary.do("apply", backup(0))
     assert aviary.status()["backup"]["completeMs"]
 
@@ -219,7 +224,8 @@ def test_the_same_command_continues_an_interrupted_roll(aviary: Launcher) -> Non
     aviary.do("up", spec(aviary), "-d")
     first = pids()
     command = aviary.begin("roll")
-    next(line for line in command.stderr if line.startswith("[2/"))
+    restarts = (line for line in command.stderr if "] restart server" in line)
+    assert next(restarts) and next(restarts)
     command.kill()
     command.communicate()
     restarted = set(pids()) - set(first) - {None}

@@ -82,9 +82,10 @@ struct Upkeep {
         since begun: Int64, outdated: Int32? = nil, _ interruption: Interruption? = nil
     ) throws {
         guard let ensemble = try? ManagedEnsemble(folder) else { return }
+        let interruption = interruption ?? Interruption()
         var isTold = false
         let result = try Doctor.startedBackup(of: ensemble, since: begun, outdated: outdated) {
-            if interruption?.hasCome == true {
+            if interruption.hasCome {
                 throw LauncherError(.interrupted, "interrupted: the servers and the backup run on")
             }
             guard $0 > 5, !exchange(&isTold, with: true) else { return }
