@@ -212,7 +212,7 @@ def test_up_and_apply_wait_for_a_slow_first_upload(aviary: Launcher) -> None:
     command = aviary.begin("apply", backup(8))
     next(line for line in command.stderr if "Waiting until the backup" in line)
     command.terminate()
-    assert command.wait(60) == 130, command.communicate()
+    assert command.wait(60) == 75, command.communicate()
     aviary.do("apply", backup(8), code=1)
     aviary.do("apply", backup(0))
     assert aviary.status()["backup"]["completeMs"]
